@@ -12,16 +12,23 @@ import {
   withoutParts,
 } from '../values/differences.js'
 import { inOrderOf } from '../values/item-order.js'
-import { MisreadFields, outputOf, type ReadBack, readBack, refused, unseenParts } from '../values/read-back.js'
+import {
+  type EncodingFacts,
+  MisreadFields,
+  outputOf,
+  type ReadBack,
+  readBack,
+  refused,
+  unseenParts,
+  withRenamed,
+} from '../values/read-back.js'
 import { withoutSchema } from '../values/schema.js'
 import { type Former, givenParts, MATCHINGS, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
-export interface Encoded {
+export interface Encoded extends EncodingFacts {
   readonly bytes: Uint8Array
   readonly value: unknown
-  /** The input, if readers get exactly that. */
-  readonly equals?: unknown
 }
 
 interface Format {
@@ -87,8 +94,10 @@ export class Candidates {
     const merged = this.#check(() => this.#format.encode(this.#path, form.value, this.#made), form)
     // A value that is too large must not become smaller by losing its unknown fields.
     if (merged.invalid && !isLate && !hasCode(merged.invalid, 'INVALID_DATA')) throw merged.invalid
-    yield merged
-    if (!merged.invalid) yield this.#check(() => this.#adapted(former, merged), form)
+    const completed = (each: Candidate): Candidate =>
+      each.derived?.length && form.hasDropped ? withRenamed(each, this.#codec, former.stored) : each
+    yield completed(merged)
+    if (!merged.invalid) yield completed(this.#check(() => this.#adapted(former, merged), form))
     return merged
   }
 

@@ -35,15 +35,19 @@ export function inputPositions(stored: readonly unknown[], output: readonly Desc
   const ofStored = stored.map(item => fieldTexts(describe(item)))
   const ofOutput = output.map(fieldTexts)
   const storedColumns = columnsOf(ofStored)
-  const columns = [...columnsOf(ofOutput)].filter(
-    ([key, texts]) => texts.sort().join() === storedColumns.get(key)?.sort().join(),
-  )
+  const columns = [...columnsOf(ofOutput)].filter(([key, texts]) => isWithin(texts, storedColumns.get(key) ?? []))
   const by = (chosen: typeof columns) => positionsBy(new Map(chosen.map(([key], at) => [key, at])), ofStored, ofOutput)
   // A converted field may have the same values by chance, in other items.
   return (
     by(columns) ??
     by(columns.filter(([, texts]) => new Set(texts).size === output.length).slice(0, 1)) ?? [...output.keys()]
   )
+}
+
+/** Whether `all` has each of the texts at least as often. It has more if the schema filters the list. */
+function isWithin(texts: string[], all: string[]): boolean {
+  texts.sort()
+  return all.sort().reduce((found, text) => found + Number(text === texts[found]), 0) === texts.length
 }
 
 function positionsBy(

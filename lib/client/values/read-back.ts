@@ -11,9 +11,11 @@ import {
   differences,
   isJsonType,
   isSameJson,
+  nameOfPart,
   type Path,
   partAt,
   shapeOf,
+  withoutParts,
   withParts,
 } from './differences.js'
 import { inOrderOf } from './item-order.js'
@@ -29,6 +31,16 @@ export interface ReadBack {
   readonly omitted?: readonly Difference[]
   /** The bytes are valid, and the merge has put no other value into a misread part than the function's own. */
   readonly isWritable: boolean
+  /** The changed parts that the schema makes from other fields. */
+  readonly derived?: readonly Path[]
+}
+
+/** What the encoder knows about its bytes. */
+export interface EncodingFacts {
+  /** The input, if readers get exactly that. */
+  readonly equals?: unknown
+  /** The defaults that it has stored, because they differ at each read. */
+  readonly defaults?: readonly Path[] | undefined
 }
 
 /** The last argument spares a caller that has decoded the bytes, and compared them with `equals`, a second pass. */
@@ -37,7 +49,7 @@ export function readBack(
   path: string,
   made: unknown,
   bytes: Uint8Array,
-  { value, invalid, equals }: Decoded<unknown> & { readonly equals?: unknown } = tryDecode(codec, bytes, path),
+  { value, invalid, equals, defaults }: Decoded<unknown> & EncodingFacts = tryDecode(codec, bytes, path),
 ): ReadBack {
   if (invalid) return refused(invalid)
   if (equals === made || isSameJson(made, value)) return { bytes, value, misread: [], isWritable: true }
@@ -46,8 +58,11 @@ export function readBack(
   const read = inOrderOf(made, value)
   const changed = differences(made, read).filter(each => !isSameText(each))
   const converted = changed.filter(isStored)
-  const revived = differences(read, made).filter(each => each.read === undefined && isStored(each))
-  const omitted = notDerived(
+  const ofDefaults = new Set(defaults?.map(nameOfPart))
+  const revived = differences(read, made).filter(
+    each => each.read === undefined && isStored(each) && !ofDefaults.has(nameOfPart(each.path)),
+  )
+  const { omitted, derived } = causesOf(
     codec,
     bytes,
     made,
@@ -63,6 +78,7 @@ export function readBack(
     value,
     misread: [...converted, ...revived, ...omitted, ...moved].map(({ path }) => path),
     omitted,
+    derived: derived.map(({ path }) => path),
     isWritable: revived.length === 0 && converted.every(isOwn),
   }
 }
@@ -83,15 +99,42 @@ export function bestOf<Candidate extends ReadBack>(candidates: Iterable<Candidat
   return failed.sort((a, b) => Number(b.isWritable) - Number(a.isWritable) || a.misread.length - b.misread.length)[0]!
 }
 
-/** Of the parts that the bytes lack, those for which a stored value would count. */
-function notDerived(codec: Codec<unknown>, bytes: Uint8Array, made: unknown, parts: Difference[]): Difference[] {
-  if (parts.length === 0) return parts
+/** A part that the bytes lack is omitted if a stored value would count, and otherwise derived. */
+function causesOf(codec: Codec<unknown>, bytes: Uint8Array, made: unknown, parts: Difference[]) {
+  if (parts.length === 0) return { omitted: [], derived: [] }
   const withThem = inOrderOf(made, outputOf(codec, withParts(withoutSchema(codec).decode(bytes), parts)))
-  if (withThem === undefined) return []
   // A derived field may differ at each read, as an age does.
   const again = inOrderOf(made, codec.decode(bytes))
   const isAsIn = (value: unknown, { path, read }: Difference) => differences(read, partAt(value, path)).length === 0
-  return parts.filter(part => !isAsIn(withThem, part) && isAsIn(again, part))
+  const isDerived = (part: Difference) => withThem === undefined || isAsIn(withThem, part)
+  const steady = parts.filter(part => isAsIn(again, part))
+  return { omitted: steady.filter(part => !isDerived(part)), derived: steady.filter(isDerived) }
+}
+
+/**
+ * For a candidate that drops unseen fields of the value `stored`. A renamed field looks derived, but it is misread:
+ * the schema has made it from one of those fields.
+ */
+export function withRenamed<Checked extends ReadBack>(
+  checked: Checked,
+  codec: Codec<unknown>,
+  stored: unknown,
+): Checked {
+  if (!checked.derived?.length) return checked
+  const plain = withoutSchema(codec)
+  const before = outputOf(codec, stored)
+  const unseen = unseenParts(stored, before, () => true)
+    .map(({ path }) => path)
+    .filter(path => typeof path.at(-1) === 'string')
+  const renamed = new MisreadFields()
+  // One depth at a time, because the schema may require the fields at another.
+  for (const depth of new Set(unseen.map(({ length }) => length))) {
+    const dropped = unseen.filter(({ length }) => length === depth)
+    const read = outputOf(codec, withoutParts(plain.decode(plain.encode(stored)), dropped))
+    if (read !== undefined)
+      renamed.add({ misread: differences(before, inOrderOf(before, read)).map(({ path }) => path) })
+  }
+  return { ...checked, misread: [...checked.misread, ...checked.derived.filter(path => renamed.has(path))] }
 }
 
 /** What readers would get for a stored value. Undefined if the codec or its schema refuses it. */
@@ -112,7 +155,7 @@ export class MisreadFields {
   #merges = 0
 
   /** Returns whether another merge may do better. */
-  add({ misread }: ReadBack): boolean {
+  add({ misread }: Pick<ReadBack, 'misread'>): boolean {
     const { size } = this.#shapes
     for (const path of misread) this.#shapes.add(shapeOf(path))
     return this.#shapes.size > size && ++this.#merges < MERGES_MAX

@@ -21,7 +21,7 @@ import {
 } from './differences.js'
 import { inOrderOf } from './item-order.js'
 import { type Conversions, conversionsOf, type Former, itemsOf, matchItems, similarItems } from './item-origins.js'
-import { bestOf, MisreadFields, type ReadBack, readBack, refused, unseenParts } from './read-back.js'
+import { bestOf, MisreadFields, type ReadBack, readBack, refused, unseenParts, withRenamed } from './read-back.js'
 import { withoutSchema } from './schema.js'
 
 /** Warns once for each message. */
@@ -89,7 +89,7 @@ function* candidates(
 ): Iterable<ReadBack> {
   const check = (value: unknown): ReadBack => {
     try {
-      return readBack(codec, path, made, encodeValue(withoutSchema(codec), value, path)!)
+      return withRenamed(readBack(codec, path, made, encodeValue(withoutSchema(codec), value, path)!), codec, stored)
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       return refused(error)

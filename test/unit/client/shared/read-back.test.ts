@@ -69,6 +69,39 @@ describe('the check of a write with a schema', () => {
     })
   }
 
+  for (const call of ['shared update', 'shared transact'] as const)
+    it(`lets a ${call} add an item whose id and time come from defaults`, async () => {
+      let lastId = 0
+      const Item = z.object({ id: z.number().default(() => ++lastId), at: z.number().default(2e12), free: z.number() })
+      const [item] = await storedBy(call, z.array(Item), [], all => [...all, { free: 1 }])
+      expect([Object.keys(item).sort(), world.warnings]).to.deep.equal([['at', 'free', 'id'], []])
+    })
+
+  it('gives no item without an id the fields of one that the schema filters out', async () => {
+    const Item = z.object({ name: z.string(), free: z.number(), tags: z.string().transform(all => all.split(',')) })
+    const Open = z.array(Item).transform(all => all.filter(({ free }) => free > 0))
+    const stored = [0, 5].map(free => ({ name: `show ${free}`, free, tags: `tag ${free}` }))
+    expect(await storedBy('plain update', Open, stored, all => all.map(sell))).to.deep.equal([sell(stored[1])])
+  })
+
+  it('does not take a renamed field of a copy for a derived one', async () => {
+    const Item = z.object({ free: z.number(), room: z.string().default('east') })
+    const Renamed = z.array(Item.transform(({ free, room }) => ({ free, hall: room })))
+    const Derived = z.array(Item.transform(item => ({ ...item, isFull: item.free === 0 })))
+    const sellAll = (call: Call, schema: z.ZodType) =>
+      storedBy(call, schema, [{ free: 1, room: 'west', unknown: 1 }], all => all.map(sell))
+    expect((await rejectionOf(sellAll('shared update', Renamed))).code).to.equal('INVALID_DATA')
+    expect(await sellAll('shared update', Derived)).to.deep.equal([{ free: 0, room: 'west' }])
+    await sellAll('plain update', Renamed)
+    expect(world.warnings.join()).to.include('readers get another value')
+  })
+
+  it('drops no unknown field of items with an id to swap their converted fields', async () => {
+    const stored = [1, 2].map(id => ({ id, free: 1, hold: id, unknown: id }))
+    const swap = (all: Value[]) => all.map((show, at) => ({ ...show, hold: all[1 - at].hold }))
+    expect((await rejectionOf(storedBy('shared update', z.array(Show), stored, swap))).code).to.equal('INVALID_DATA')
+  })
+
   it('does not take a reversed list for a sorted one', async () => {
     const Reversed = z.array(z.number()).transform(all => all.toReversed())
     expect((await rejectionOf(storedBy('shared update', Reversed, [1, 2], all => [3, ...all]))).code).to.equal(
