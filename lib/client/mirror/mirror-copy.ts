@@ -31,8 +31,8 @@ type Changes<T> = Map<string, MirroredZnode<T> | undefined>
 export class MirrorCopy<T> implements DecodedZnodes {
   readonly znodes = new VersionedMap<MirroredZnode<T>>()
   zxid: Zxid = ZERO
-  /** Replaced whenever it changes. */
-  invalid: ReadonlyMap<string, ZooKeeperError> = new Map()
+  readonly invalid = new Map<string, ZooKeeperError>()
+  #invalidSnapshot: ReadonlyMap<string, ZooKeeperError> | undefined
   keepsHidden = false
   /** The names of the znodes that are kept although the client cannot read them. */
   readonly hidden = new Set<string>()
@@ -117,15 +117,19 @@ export class MirrorCopy<T> implements DecodedZnodes {
     if (changes.size === 0 && sameZxid(zxid, this.zxid)) return new Set()
     this.zxid = zxid
     this.znodes.change(changes)
-    let invalid: Map<string, ZooKeeperError> | undefined
     for (const [name, znode] of changes) {
       if (znode?.invalid === undefined && !this.invalid.has(name)) continue
-      invalid ??= new Map(this.invalid)
-      if (znode?.invalid === undefined) invalid.delete(name)
-      else invalid.set(name, znode.invalid)
+      this.#invalidSnapshot = undefined
+      if (znode?.invalid === undefined) this.invalid.delete(name)
+      else this.invalid.set(name, znode.invalid)
     }
-    this.invalid = invalid ?? this.invalid
     return new Set(changes.keys())
+  }
+
+  /** The same map until `invalid` changes. */
+  invalidSnapshot(): ReadonlyMap<string, ZooKeeperError> {
+    this.#invalidSnapshot ??= new Map(this.invalid)
+    return this.#invalidSnapshot
   }
 
   #decoded(name: string, path: string, data: Uint8Array | null, stat: Stat, changes: Changes<T>): MirroredZnode<T> {

@@ -101,7 +101,7 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
       new Subscribers(internals.clock, () => (this.#isLoaded ? { value: read() } : undefined))
     this.#states = new Subscribers(internals.clock, () => ({ value: this.state }))
     this.#snapshots = loaded(() => this.snapshot())
-    this.#invalids = loaded(() => copy.invalid)
+    this.#invalids = loaded(() => copy.invalidSnapshot())
     this.ready = new Promise((resolve, reject) => {
       this.#becameReady = resolve
       this.#failed = reject
@@ -296,7 +296,7 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
     // A subscriber from before the load also learns that its znode is missing.
     for (const name of isLoad ? [...this.#values.keys()] : names) this.#values.get(name)?.changed()
     this.#consumers.changed(this)
-    this.#invalids.changed()
+    if (this.#invalids.size > 0) this.#invalids.changed()
     if (this.#snapshots.size > 0) this.#snapshots.changed()
     this.#states.changed()
   }
