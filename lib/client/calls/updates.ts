@@ -14,7 +14,7 @@ import type { Watches } from '../streams/watches.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import { lacksReturn } from '../values/missing-return.js'
-import { encodeRewrite, type WarnOnce } from '../values/rewrites.js'
+import { encodeRewrite, rewriteSource, type WarnOnce } from '../values/rewrites.js'
 import type { Stat } from '../values/stat.js'
 import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
 import type { Requests } from './requests.js'
@@ -57,11 +57,12 @@ export class Updates {
       const read = requests.get(path, scope, bytes => bytes)
       const current = await (upsert ? except('NO_NODE', read) : read)
       const given = current && decodeValue(codec, current.data, path)
+      const source = current && rewriteSource(codec, current.data, given)
       const encoded = (made: T | undefined): Uint8Array | null => {
         if (made === undefined && given !== undefined && lacksReturn(codec, path, current!.data, given, change))
           this.warnOnce(CLEARS, { path })
         value = made
-        return encodeRewrite(codec, path, made, current?.data, this.warnOnce)
+        return encodeRewrite(codec, path, made, source, this.warnOnce)
       }
       turn.beginChange()
       const changed = change(given, current?.stat)

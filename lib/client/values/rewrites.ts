@@ -19,6 +19,7 @@ import {
   withFields,
   withParts,
 } from './differences.js'
+import { isPlainObject } from './frozen.js'
 import { inOrderOf } from './item-order.js'
 import { type Conversions, conversionsOf, type Former, itemsOf, matchItems, similarItems } from './item-origins.js'
 import { bestOf, MisreadFields, type ReadBack, readBack, refused, unseenParts, withRenamed } from './read-back.js'
@@ -34,21 +35,42 @@ const DROPS =
   'an update or transaction drops stored fields that its schema does not know. To keep them, let the schema pass ' +
   'unknown fields, or use sharedValue or sharedMap'
 
-/** @param former the data from which the function has made its value */
+/** The data from which a function makes its value. */
+export interface RewriteSource {
+  readonly bytes: Uint8Array | null
+  /** The objects that the function has got. They identify an item that it changes in place. */
+  readonly objects: readonly unknown[]
+}
+
+/** For a decoded value, before the function can change it. */
+export function rewriteSource<T>(codec: Codec<T>, bytes: Uint8Array | null, given: unknown): RewriteSource {
+  return { bytes, objects: withoutSchema(codec) === codec ? [] : objectsIn(given) }
+}
+
+/** Equal values give their objects in the same order. */
+function objectsIn(value: unknown): unknown[] {
+  const found = new Set([value])
+  for (const each of found)
+    if (Array.isArray(each) || isPlainObject(each))
+      for (const part of Object.values(each)) if (typeof part === 'object' && part !== null) found.add(part)
+  return [...found]
+}
+
 export function encodeRewrite<T>(
   codec: Codec<T>,
   path: string,
   made: T | undefined,
-  former: Uint8Array | null | undefined,
+  source: RewriteSource | undefined,
   warn: WarnOnce,
 ): Uint8Array | null {
   const plain = withoutSchema(codec)
+  const former = source?.bytes
   if (plain === codec || made === undefined || !former) return encodeValue(codec, made, path)
   try {
     const stored = decodeValue(plain, former, path)
     const before = decodeValue(codec, former, path)
     const misread = new MisreadFields()
-    const best = bestOf(candidates(codec, path, made, stored, before, misread))
+    const best = bestOf(candidates(codec, path, made, stored, before, source.objects, misread))
     if (!best.isWritable) return encodeValue(codec, made, path)
     if (best.misread[0]) warn(CONVERTS, { path, part: nameOfPart(best.misread[0]) })
     const isConverted = (at: Path) => misread.has(at)
@@ -85,6 +107,7 @@ function* candidates(
   made: unknown,
   stored: unknown,
   before: unknown,
+  given: readonly unknown[],
   misread: MisreadFields,
 ): Iterable<ReadBack> {
   const check = (value: unknown): ReadBack => {
@@ -98,26 +121,39 @@ function* candidates(
   let last = check(made)
   yield last
   const [former, described, read] = [{ stored, before: describe(before) }, describe(made), inOrderOf(made, last.value)]
+  const objects = objectsIn(before)
+  const originals = new Map(objects.length === given.length ? given.map((each, at) => [each, objects[at]]) : [])
   while (misread.add(last)) {
-    last = check(withStoredForms(former, described, read, misread))
+    last = check(withStoredForms(former, described, read, originals, misread))
     yield last
     if (last.omitted?.length) yield check(withParts(withoutSchema(codec).decode(last.bytes), last.omitted))
   }
-  yield check(withStoredForms(former, described, read))
+  yield check(withStoredForms(former, described, read, originals))
 }
 
 /**
  * `made`, with the stored form of each untouched part that differs in `read`.
+ * @param originals for each object that the function has got, its counterpart in `whole`
  * @param misread without it, a similar item counts as an origin. A schema needs that if it converts objects in items.
  */
-function withStoredForms(whole: Former, made: Description, read: unknown, misread?: MisreadFields): unknown {
+function withStoredForms(
+  whole: Former,
+  made: Description,
+  read: unknown,
+  originals: ReadonlyMap<unknown, unknown>,
+  misread?: MisreadFields,
+): unknown {
   const visit = (former: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown => {
     if (differences(made.value, partAt(read, path)).length === 0) return made.value
     const untouched = former?.before.text === made.text ? former : conversions?.(made, path)
     if (untouched) return untouched.stored
     if (made.items) {
       const items = former ? itemsOf(former) : []
-      const origins = misread ? matchItems(made.items, items, [], true).origins : similarItems(made.items, items)
+      const byObject = new Map(items.map(item => [item.before.value, item]))
+      const same = made.items.map(({ value }) =>
+        originals.has(value) ? byObject.get(originals.get(value)) : undefined,
+      )
+      const origins = misread ? matchItems(made.items, items, same, true).origins : similarItems(made.items, items)
       const ofCopies = misread && origins.includes(undefined) ? conversionsOf(made.items, items, path, misread) : []
       return made.items.map((item, at) => visit(origins[at], item, [...path, at], conversions ?? ofCopies[at]))
     }

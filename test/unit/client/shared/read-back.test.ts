@@ -45,6 +45,13 @@ describe('the check of a write with a schema', () => {
       expect([written, world.warnings]).to.deep.equal([[1, 2].map(hold => ({ free: 3 - hold, hold })), []])
     })
 
+    it(`lets a ${call} keep a newer value behind a fallback, in an item that it changes in place`, async () => {
+      const Item = z.object({ free: z.number(), port: z.string().transform(Number), is: z.literal('new').catch('new') })
+      const stored = ['paid', 'sent'].map(is => ({ free: 2, port: '80', is }))
+      const written = await storedBy(call, z.array(Item), stored, ([, last]) => [Object.assign(last, { free: 1 })])
+      expect(written).to.deep.equal([sell(stored[1])])
+    })
+
     it(`lets a ${call} keep each of two stored forms with one output`, async () => {
       const Item = z.object({ name: z.string(), free: z.number(), size: z.string().transform(BigInt) })
       const stored = ['16', '0x10'].map(size => ({ name: size, free: 1, size }))
