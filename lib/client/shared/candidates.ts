@@ -123,7 +123,8 @@ export class Candidates {
   /** Another variant of a union has other fields, and other defaults. A stored field may also be a derived one. */
   #adapted(former: Former, merged: Encoded): Encoded {
     const made = this.#made
-    const [stored, read] = [withoutSchema(this.#codec).decode(merged.bytes), inOrderOf(made, merged.value)]
+    const stored = withoutSchema(this.#codec).decode(merged.bytes)
+    const read = inOrderOf(made, merged.value, merged.value, stored)
     const isStored = (part: Part): boolean => partAt(stored, part.path) !== undefined
     const givenAs = givenParts(former)
     const isLeftOver = ({ path, given, read }: Difference): boolean => {
@@ -131,10 +132,11 @@ export class Candidates {
       return part !== undefined && (read === undefined || isSameJson(given, part.stored))
     }
     const changed = differences(made, read)
-    const defaults = changed.filter(each => !isStored(each))
+    // In a tuple, the stored form of one position may not fit another.
+    const own = changed.filter(each => !isStored(each) || typeof each.path.at(-1) === 'number')
     const added = differences(read, made).filter(({ read }) => read === undefined)
     const unseen = [...added, ...changed.filter(isLeftOver)].filter(isStored).map(({ path }) => path)
     const cleaned = unseen.length > 0 ? this.#format.encode(this.#path, withoutParts(stored, unseen)) : merged
-    return this.#format.withDefaults(this.#path, cleaned, defaults) ?? cleaned
+    return this.#format.withDefaults(this.#path, cleaned, own) ?? cleaned
   }
 }

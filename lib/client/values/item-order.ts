@@ -5,8 +5,9 @@ import { type Description, describe, fieldsOf, isSameJson, partOf, withFields } 
  * `value` with the items of each list in the order of `like`, and a gap for each that it lacks. It is the same object
  * if no item moves.
  * @param moved a value with the lists of `value`, whose items move instead
+ * @param input what the schema has made `value` from, in the order of `like`
  */
-export function inOrderOf(like: unknown, value: unknown, moved: unknown = value): unknown {
+export function inOrderOf(like: unknown, value: unknown, moved: unknown = value, input?: unknown): unknown {
   if (typeof like !== 'object' || typeof moved !== 'object' || isSameJson(like, value)) return moved
   if (Array.isArray(like) && Array.isArray(value) && Array.isArray(moved)) {
     if (value.length > like.length || value.length !== moved.length) return moved
@@ -16,11 +17,16 @@ export function inOrderOf(like: unknown, value: unknown, moved: unknown = value)
         like,
         value.map(item => partOf(item, 'id')),
       ) ?? inputPositions(like, Array.from(value, describe))
-    for (const [at, to] of positions.entries()) items[to] = inOrderOf(like[to], value[at], moved[at])
+    // To swap equal inputs changes nothing. Their outputs differ by position, as in a tuple.
+    if (Array.isArray(input) && positions.every((to, at) => isSameJson(input[to], input[at])))
+      positions.sort((a, b) => a - b)
+    for (const [at, to] of positions.entries()) items[to] = inOrderOf(like[to], value[at], moved[at], partOf(input, to))
     return items.length === moved.length && items.every((item, at) => Object.is(item, moved[at])) ? moved : items
   }
   const fields = fieldsOf(moved) ?? []
-  const ordered = fields.map(([key, part]) => [key, inOrderOf(partOf(like, key), partOf(value, key), part)] as const)
+  const ordered = fields.map(
+    ([key, part]) => [key, inOrderOf(partOf(like, key), partOf(value, key), part, partOf(input, key))] as const,
+  )
   return ordered.every(([, part], at) => Object.is(part, fields[at]![1])) ? moved : withFields(moved, ordered)
 }
 
@@ -82,11 +88,18 @@ function hasFieldsOf({ fields, text }: Description, stored: unknown): boolean {
   return [...fields].every(([key, part]) => describe(partOf(stored, key)).text === part.text)
 }
 
+export const normalized = (text: string): string => text.trim().toUpperCase().normalize()
+
 type FieldTexts = readonly (readonly [key: unknown, text: string])[]
 
-/** An item without fields counts as one field without a name. */
-function fieldTexts({ fields, text }: Description): FieldTexts {
-  return fields ? Array.from(fields, ([key, part]) => [key, part.text]) : [[undefined, text]]
+/** An item without fields counts as one field without a name. A string also counts in its normalized form. */
+function fieldTexts(item: Description): FieldTexts {
+  const texts: [unknown, string][] = []
+  for (const [key, { value, text }] of item.fields ?? [[undefined, item] as const]) {
+    texts.push([key, text])
+    if (typeof value === 'string') texts.push([`normalized ${String(key)}`, JSON.stringify(normalized(value))])
+  }
+  return texts
 }
 
 /** For each field, its texts in all items that have it. */

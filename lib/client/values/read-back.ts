@@ -18,7 +18,7 @@ import {
   withoutParts,
   withParts,
 } from './differences.js'
-import { inOrderOf } from './item-order.js'
+import { inOrderOf, normalized } from './item-order.js'
 import { withoutSchema } from './schema.js'
 
 export interface ReadBack {
@@ -55,7 +55,7 @@ export function readBack(
   if (equals === made || isSameJson(made, value)) return { bytes, value, misread: [], isWritable: true }
   const stored = decodeValue(withoutSchema(codec), bytes, path)
   const isStored = ({ path }: Difference) => partAt(stored, path) !== undefined
-  const read = inOrderOf(made, value)
+  const read = inOrderOf(made, value, value, stored)
   const changed = differences(made, read).filter(each => !isSameText(each))
   const converted = changed.filter(isStored)
   const ofDefaults = new Set(defaults?.map(nameOfPart))
@@ -68,9 +68,11 @@ export function readBack(
     made,
     changed.filter(each => !isStored(each)),
   )
-  // A sorted list keeps its order when it is stored in that order. A reversed one does not.
-  const again = read === value ? value : outputOf(codec, inOrderOf(value, made, stored))
-  const moved = inOrderOf(value, again) === again ? [] : differences(made, value).slice(0, 1)
+  // A sorted list is read the same when it is stored in that order. A reversed list or a converted tuple is not.
+  const sorted = read === value ? undefined : inOrderOf(value, made, stored)
+  const again = sorted === undefined ? value : (outputOf(codec, sorted) ?? value)
+  const isSteady = differences(value, again).every(({ path }) => partAt(sorted, path) === undefined)
+  const moved = isSteady && inOrderOf(value, again) === again ? [] : differences(made, value).slice(0, 1)
   const isOwn = ({ path, given, read }: Difference) =>
     read === undefined || typeof given === 'object' || Object.is(given, partAt(stored, path))
   return {
@@ -99,14 +101,15 @@ export function bestOf<Candidate extends ReadBack>(candidates: Iterable<Candidat
   return failed.sort((a, b) => Number(b.isWritable) - Number(a.isWritable) || a.misread.length - b.misread.length)[0]!
 }
 
-/** A part that the bytes lack is omitted if a stored value would count, and otherwise derived. */
+/** A part that the bytes lack is omitted if readers would get it once it is stored, and otherwise derived. */
 function causesOf(codec: Codec<unknown>, bytes: Uint8Array, made: unknown, parts: Difference[]) {
   if (parts.length === 0) return { omitted: [], derived: [] }
   const withThem = inOrderOf(made, outputOf(codec, withParts(withoutSchema(codec).decode(bytes), parts)))
   // A derived field may differ at each read, as an age does.
   const again = inOrderOf(made, codec.decode(bytes))
   const isAsIn = (value: unknown, { path, read }: Difference) => differences(read, partAt(value, path)).length === 0
-  const isDerived = (part: Difference) => withThem === undefined || isAsIn(withThem, part)
+  const isConverted = (part: Difference) => part.read !== undefined && !isAsIn(withThem, { ...part, read: part.given })
+  const isDerived = (part: Difference) => withThem === undefined || isAsIn(withThem, part) || isConverted(part)
   const steady = parts.filter(part => isAsIn(again, part))
   return { omitted: steady.filter(part => !isDerived(part)), derived: steady.filter(isDerived) }
 }
@@ -177,6 +180,5 @@ export function unseenParts(stored: unknown, output: unknown, isConverted: (path
 
 /** A schema may trim a text or change its case. Unlike a conversion, that does no harm when it is repeated. */
 function isSameText({ given, read }: Difference): boolean {
-  const plain = (text: string) => text.trim().toUpperCase().normalize()
-  return typeof given === 'string' && typeof read === 'string' && plain(given) === plain(read)
+  return typeof given === 'string' && typeof read === 'string' && normalized(given) === normalized(read)
 }

@@ -72,7 +72,8 @@ export function encodeRewrite<T>(
     const misread = new MisreadFields()
     const best = bestOf(candidates(codec, path, made, stored, before, source.objects, misread))
     if (!best.isWritable) return encodeValue(codec, made, path)
-    if (best.misread[0]) warn(CONVERTS, { path, part: nameOfPart(best.misread[0]) })
+    const changed = best.misread[0] ?? lostDefault(plain, best, stored, before)
+    if (changed) warn(CONVERTS, { path, part: nameOfPart(changed) })
     const isConverted = (at: Path) => misread.has(at)
     const unseen = unseenParts(stored, before, isConverted)
     const kept = unseen[0] ? unseenParts(decodeValue(plain, best.bytes, path), best.value, isConverted) : []
@@ -84,6 +85,20 @@ export function encodeRewrite<T>(
     // The value is invalid, or too deep to compare. The codec alone decides about it, and names the cause.
     return encodeValue(codec, made, path)
   }
+}
+
+/** A field of a default object looks derived if that object is now stored without it. */
+function lostDefault(
+  plain: Codec<unknown>,
+  { derived, bytes }: ReadBack,
+  stored: unknown,
+  before: unknown,
+): Path | undefined {
+  if (!derived?.length) return undefined
+  const added = differences(inOrderOf(stored, before), stored).filter(({ read }) => read === undefined)
+  const [defaults, written] = [new MisreadFields(), plain.decode(bytes)]
+  defaults.add({ misread: added.map(({ path }) => path) })
+  return derived.find(at => defaults.has(at.slice(0, -1)) && partAt(written, at.slice(0, -1)) !== undefined)
 }
 
 /** For a value that a transaction may have copied from another znode, and that may as well be new input. */

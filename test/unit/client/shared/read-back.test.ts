@@ -52,6 +52,33 @@ describe('the check of a write with a schema', () => {
       expect(written).to.deep.equal([sell(stored[1])])
     })
 
+    it(`lets a converted default follow the field that a ${call} changes`, async () => {
+      const schema = z
+        .object({ free: z.number(), hold: z.number().optional() })
+        .transform(({ free, hold = free }) => ({ free, hold: hold * 1000 }))
+      expect([await storedBy(call, schema, { free: 3 }, sell), world.warnings]).to.deep.equal([{ free: 2 }, []])
+    })
+
+    it(`does not take a converted tuple for a sorted list in a ${call}`, async () => {
+      const Item = z.object({ id: z.number(), free: z.number(), pair: z.tuple([hold, z.number()]) })
+      const [first, other] = [1, 2].map(id => ({ id, free: id, pair: [id, 7] }))
+      const change = { free: 3, pair: [1, 1000] }
+      const written = storedBy(call, sorted(Item), [first, other], ([a, b]) => [{ ...a, ...change }, b])
+      if (call === 'shared update') expect((await rejectionOf(written)).code).to.equal('INVALID_DATA')
+      else {
+        expect(await written).to.deep.equal([{ ...first, ...change }, other])
+        expect(world.warnings.join()).to.include('converts')
+      }
+    })
+
+    it(`lets a ${call} add to a list that the schema lowercases and sorts`, async () => {
+      const tags = z.array(z.string().toLowerCase()).transform(all => all.toSorted())
+      const unknown = call.startsWith('shared') ? { card: 7 } : {}
+      const add = ([item]: Value) => [Object.assign(item, { tags: [...item.tags, 'A'] })]
+      const [item] = await storedBy(call, z.array(z.object({ tags })), [{ tags: ['C', 'b'], ...unknown }], add)
+      expect([tags.parse(item.tags), item.card, world.warnings]).to.deep.equal([['a', 'b', 'c'], unknown.card, []])
+    })
+
     it(`lets a ${call} keep each of two stored forms with one output`, async () => {
       const Item = z.object({ name: z.string(), free: z.number(), size: z.string().transform(BigInt) })
       const stored = ['16', '0x10'].map(size => ({ name: size, free: 1, size }))
@@ -114,6 +141,17 @@ describe('the check of a write with a schema', () => {
     expect((await rejectionOf(storedBy('shared update', Reversed, [1, 2], all => [3, ...all]))).code).to.equal(
       'INVALID_DATA',
     )
+  })
+
+  it('does not take two conversions for a swap', async () => {
+    const Pair = z.tuple([hold, z.number().transform(ms => ms / 1000)])
+    expect((await rejectionOf(storedBy('shared update', Pair, [5, 5], () => [1, 1000]))).code).to.equal('INVALID_DATA')
+  })
+
+  it('warns if a plain update cannot keep a converted field of a default object', async () => {
+    const schema = z.object({ show: Show.extend({ hold: hold.prefault(2) }).default({ free: 3, hold: 6000 }) })
+    await storedBy('plain update', schema, {}, ({ show }) => ({ show: sell(show) }))
+    expect(world.warnings.join()).to.include('converts')
   })
 
   it('takes a derived field that differs at each read, or that is stored', async () => {
