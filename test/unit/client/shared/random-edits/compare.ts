@@ -3,14 +3,13 @@
  *
  *   node --import tsx test/unit/client/shared/random-edits/compare.ts COMMIT [EDITS] [FIRST_SEED]
  */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { loadBuild } from '../../../../release/services/builds.js'
+import { temporaryFolder } from '../../../../support/temporary-folders.js'
 import { CALLS, trialsOf } from './trials.js'
 
 const [commit = 'HEAD', edits = '20000', firstSeed = '1'] = process.argv.slice(2)
-const folder = await mkdtemp(join(tmpdir(), 'vivarium-edits-'))
+const folder = temporaryFolder('vivarium-edits-')
 const [present, former] = [await loadBuild('present', join(folder, 'a')), await loadBuild(commit, join(folder, 'b'))]
 const zeros = () => ({ right: 0, dropped: 0, converted: 0, refused: 0, wrong: 0, failures: 0 })
 const rows = new Map([commit, 'present'].flatMap(name => CALLS.map(call => [`${name} ${call}`, zeros()])))
@@ -36,7 +35,6 @@ for (let seed = Number(firstSeed), done = 0; done < Number(edits); seed++) {
     done++
   }
 }
-await rm(folder, { recursive: true })
 for (const failure of failures.sort((a, b) => a.length - b.length).slice(0, 5)) console.log(failure)
 console.table(Object.fromEntries(rows))
 console.log(new Map([...changes].sort()))
