@@ -2,7 +2,7 @@
  * Decodes the data of a shared value or map that has a schema. The check of a write, the mirror and the next update
  * get the same bytes, so the last large value is parsed only once.
  */
-import { type Codec, json, text } from '../values/codec.js'
+import { type Codec, json } from '../values/codec.js'
 import { isPlainObject } from '../values/frozen.js'
 import { schemaPartsOf, withoutSchema, withSchema } from '../values/schema.js'
 import type { Encoded } from './candidates.js'
@@ -19,7 +19,7 @@ export class ValueReader {
   /** A copy of the output, which may be frozen. */
   readonly mirrored: Codec<unknown>
   /** Undefined until the first use of `stored`, so an instance that only reads keeps nothing. */
-  #parsed: { readonly text: string; readonly value: unknown } | undefined
+  #parsed: { readonly bytes: Buffer; readonly value: unknown } | undefined
   #written: Encoded | undefined
 
   constructor(codec: Codec<unknown>) {
@@ -29,8 +29,8 @@ export class ValueReader {
       this.#parsed && bytes.length >= LARGE_BYTES ? copyJson(this.#parse(bytes)) : json.decode(bytes)
     this.stored = inner === json ? { ...json, decode: bytes => this.#parse(bytes) } : withoutSchema(codec)
     this.output = inner === json ? withSchema({ ...json, decode }, schema) : codec
-    this.copy = { ...codec, decode: bytes => copyOutput(this.output.decode(bytes)) }
-    this.mirrored = { ...codec, decode: bytes => this.#takeWritten(bytes) ?? this.copy.decode(bytes) }
+    this.copy = { ...codec, decode: bytes => copyOutput(this.output.decode(bytes), false) }
+    this.mirrored = { ...codec, decode: bytes => this.#takeWritten(bytes) ?? copyOutput(this.output.decode(bytes)) }
   }
 
   /** The mirror will probably get these bytes next. */
@@ -46,8 +46,7 @@ export class ValueReader {
 
   #parse(bytes: Uint8Array): unknown {
     if (bytes.length < LARGE_BYTES) return json.decode(bytes)
-    const given = text.decode(bytes)
-    if (this.#parsed?.text !== given) this.#parsed = { text: given, value: JSON.parse(given) }
+    if (!this.#parsed?.bytes.equals(bytes)) this.#parsed = { bytes: Buffer.from(bytes), value: json.decode(bytes) }
     return this.#parsed.value
   }
 }
@@ -62,18 +61,19 @@ function copyJson(value: unknown): unknown {
 }
 
 /** Unlike `structuredClone`, it keeps the objects of the application's classes. */
-export function copyOutput(value: unknown): unknown {
+export function copyOutput(value: unknown, willFreeze = true): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(copyOutput)
+  if (Array.isArray(value)) return value.map(item => copyOutput(item, willFreeze))
   if (isPlainObject(value)) {
-    // On Node.js 20, it takes five times as long to freeze an object from a spread.
-    const copy: Record<string, unknown> = Object.hasOwn(value, '__proto__') ? { ...value } : Object.assign({}, value)
+    // On Node.js 20, a spread is faster, but it takes five times as long to freeze its result.
+    const copy: Record<string, unknown> =
+      !willFreeze || Object.hasOwn(value, '__proto__') ? { ...value } : Object.assign({}, value)
     for (const key in copy)
-      if (typeof copy[key] === 'object' && Object.hasOwn(copy, key)) copy[key] = copyOutput(copy[key])
+      if (typeof copy[key] === 'object' && Object.hasOwn(copy, key)) copy[key] = copyOutput(copy[key], willFreeze)
     return copy
   }
   if (value.constructor === Map)
     return new Map(Array.from(value as Map<unknown, unknown>, ([key, part]) => [key, copyOutput(part)]))
-  if (value.constructor === Set) return new Set(Array.from(value as Set<unknown>, copyOutput))
+  if (value.constructor === Set) return new Set(Array.from(value as Set<unknown>, item => copyOutput(item)))
   return value.constructor === Date ? new Date(value as Date) : value
 }
