@@ -162,7 +162,7 @@ export class PeerParts implements EffectTargets {
       logger,
       access,
       permits: ({ identities, address }) => this.rootAccess.refusalOf('backup', identities, address) === undefined,
-      checkpoint: isWanted => this.checkpointer.take().then(() => this.checkpointReads.readSnapshot(isWanted)),
+      checkpoint: () => this.checkpointer.take().then(() => this.checkpointReads.readSnapshot({ checksItself: true })),
     })
     this.secrets = new FleetSecrets({ options, core, links: () => this.links.all })
     const upgrade = () => reportUpgrade(options.id, core.status, this.links)

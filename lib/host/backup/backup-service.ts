@@ -29,8 +29,8 @@ interface BackupDependencies {
   readonly access: Access
   /** Whether the client has every permission on the root. */
   permits(caller: BackupCaller): boolean
-  /** Takes a checkpoint of the current state or a later one, and checks it while `isWanted` returns true. */
-  checkpoint(isWanted: () => boolean): Promise<SnapshotReader>
+  /** Takes a checkpoint of the current state or a later one. */
+  checkpoint(): Promise<SnapshotReader>
 }
 
 interface Transfer {
@@ -82,7 +82,7 @@ export class BackupService {
     const isRemote = caller.address !== undefined
     if ([...this.#transfers.values()].filter(other => other.isRemote === isRemote).length >= TRANSFERS_MAX)
       return failure('OVERLOADED', `${TRANSFERS_MAX} backups of this peer are in progress. Try again later`)
-    const records: Transfer['records'] = this.#records(caller, () => this.#transfers.get(client)?.records === records)
+    const records = this.#records(caller)
     this.#transfers.set(client, { isRemote, records, index: 0, next: this.#make(records) })
     return undefined
   }
@@ -112,9 +112,9 @@ export class BackupService {
     }
   }
 
-  async *#records({ identities }: BackupCaller, isWanted: () => boolean): Transfer['records'] {
+  async *#records({ identities }: BackupCaller): Transfer['records'] {
     const { ensemble, clock, access } = this.#dependencies
-    const checkpoint = await this.#dependencies.checkpoint(isWanted)
+    const checkpoint = await this.#dependencies.checkpoint()
     try {
       yield { kind: 'head', ensemble, zxid: checkpoint.zxid, takenAt: Math.max(0, Math.floor(clock.wall())) }
       // Without ADMIN, getAcl hides the hashes of passwords.

@@ -30,11 +30,23 @@ export async function* takeBackup(
     const bytes = await recordAt(zk, index, signal)
     const record = decodeBackupRecord(bytes)
     if (record.kind === 'failure') throw new ZooKeeperError(record.code, record.why)
-    check.take(record)
+    try {
+      check.take(record)
+    } catch (error) {
+      // The error of the check is the more important one.
+      if (record.kind === 'znodes') await skipRest(zk, index + 1, signal).catch(() => {})
+      throw error
+    }
     if (index === 0) yield header
     yield frames.seal(bytes)
   }
   return withJsonForm({ ...check.contents, bytes: frames.bytes, encrypted: secret !== undefined })
+}
+
+/** The peer finds damage of its own checkpoint only at the end (D15). */
+async function skipRest(zk: Client, from: number, signal: AbortSignal | undefined): Promise<void> {
+  let index = from
+  while (decodeBackupRecord(await recordAt(zk, index, signal)).kind === 'znodes') index++
 }
 
 async function recordAt(zk: Client, index: number, signal: AbortSignal | undefined): Promise<Uint8Array> {

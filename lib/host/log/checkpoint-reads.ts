@@ -1,6 +1,6 @@
 /**
  * Reads this peer's checkpoint for a SNAP, a backup, an upload or an export, and compares it with its digest (D15).
- * - No reader gets the end of a damaged checkpoint. Later readers get the tree from memory, which is intact.
+ * - The read that finds damage fails. Later readers get the tree from memory, which is intact.
  * - The peer keeps running, because its memory may be the last good copy. The core asks a leader for a snapshot.
  */
 import type { Input } from '../../core/input.js'
@@ -16,7 +16,7 @@ import { SnapshotCheck } from './snapshot-check.js'
 import { storageFailed } from './storage-failure.js'
 
 const DAMAGED = 'the checkpoint on disk does not match its digest; the tree in memory is intact'
-const NEXT = 'A leader repairs the data. With fewer than three voters, take a backup before this peer stops'
+const NEXT = 'A leader repairs the data. With fewer than three voters, take a new backup before this peer stops'
 
 /** Only this read has failed. The next one succeeds. */
 export class DamagedCheckpoint extends ZooKeeperError {}
@@ -44,14 +44,13 @@ export class CheckpointReads {
 
   /**
    * The last checkpoint. Its chunks end with `DamagedCheckpoint` if this read is the one that finds damage.
-   * @param isWanted for a reader that does not retry: all chunks are checked first, for as long as this returns true
+   * @param checksItself the reader compares the digest too, and gets no such error
    */
-  async readSnapshot(isWanted?: () => boolean): Promise<SnapshotReader> {
+  async readSnapshot({ checksItself = false } = {}): Promise<SnapshotReader> {
     const { storage, inMemory, input } = this.#dependencies
     if (inMemory) return storage.readSnapshot()
     const tree = this.#tree
-    const stored = tree.isDamaged ? undefined : await this.#fromDisk(isWanted)
-    const reader = stored ?? (await this.#fromMemory())
+    const reader = await (tree.isDamaged ? this.#fromMemory() : this.#fromDisk(checksItself))
     const close = (): Promise<void> => {
       // The repair interrupts this peer's clients, so it waits for the end of the read.
       if (tree.isDamaged && tree === this.#tree) input({ kind: 'checkpointDamaged' })
@@ -68,25 +67,19 @@ export class CheckpointReads {
     this.#tree = { isDamaged: false }
   }
 
-  /** Undefined if it was checked first, and is damaged. */
-  async #fromDisk(isWanted: (() => boolean) | undefined): Promise<SnapshotReader | undefined> {
+  async #fromDisk(checksItself: boolean): Promise<SnapshotReader> {
     const tree = this.#tree
     const reader = await this.#dependencies.storage.readSnapshot()
     const { zxid, time, digest } = reader
-    const chunks = { [Symbol.asyncIterator]: () => this.#checked(reader, tree) }
-    const checked = { zxid, time, digest, chunks, close: () => reader.close() }
-    if (isWanted === undefined) return checked
-    try {
-      for await (const _ of chunks) if (!isWanted()) return checked
-      return { ...checked, chunks: reader.chunks }
-    } catch (error) {
-      await reader.close()
-      if (error instanceof DamagedCheckpoint) return undefined
-      throw error
-    }
+    const chunks = { [Symbol.asyncIterator]: () => this.#checked(reader, tree, checksItself) }
+    return { zxid, time, digest, chunks, close: () => reader.close() }
   }
 
-  async *#checked(reader: SnapshotReader, tree: { isDamaged: boolean }): AsyncGenerator<Uint8Array, void> {
+  async *#checked(
+    reader: SnapshotReader,
+    tree: { isDamaged: boolean },
+    checksItself: boolean,
+  ): AsyncGenerator<Uint8Array, void> {
     const { logger, recentEvents, input } = this.#dependencies
     const check = new SnapshotCheck(reader)
     try {
@@ -105,7 +98,7 @@ export class CheckpointReads {
       recentEvents.checkpointDamaged(DAMAGED, NEXT)
     }
     tree.isDamaged = true
-    throw new DamagedCheckpoint('DATA_CORRUPT', `${DAMAGED}. Try again`)
+    if (!checksItself) throw new DamagedCheckpoint('DATA_CORRUPT', `${DAMAGED}. Try again`)
   }
 
   async #fromMemory(): Promise<SnapshotReader> {

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { watchTrees } from '../../support/peers/running-trees.js'
-import { contents } from '../../support/refusal.js'
+import { codeOf, contents } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { eventually, until } from '../../support/until.js'
@@ -60,13 +60,13 @@ describe('D15: a damaged checkpoint of a running member', function () {
     await Promise.all(open.splice(0).map(peer => peer.close()))
   })
 
-  it('is reported by a lone peer, which keeps serving and gives a whole backup', async () => {
+  it('is reported by a lone peer, which keeps serving and whose next backup is whole', async () => {
     const peer = await start(1, true)
     await fill(peer)
     await backup(peer)
     expect(reported(peer)).to.equal(undefined)
     await trees.reviveZnode(place(1))
-    expect((await backup(peer)).znodes).to.equal(4)
+    expect(await codeOf(backup(peer))).to.equal('BACKUP_DAMAGED')
     expect(reported(peer)).to.include('does not match its digest')
     await fill(peer)
     expect((await backup(peer)).znodes).to.equal(8)
@@ -85,7 +85,7 @@ describe('D15: a damaged checkpoint of a running member', function () {
     it(`is repaired without a restart after a backup of ${role}`, async () => {
       const peer = (await ensemble())[at]!
       await trees.reviveZnode(place(peer.status.id))
-      expect((await backup(peer)).znodes).to.equal(4)
+      expect(await codeOf(backup(peer))).to.equal('BACKUP_DAMAGED')
       await repaired(peer)
       await expectSoundRestart(peer)
     })
@@ -102,7 +102,7 @@ describe('D15: a damaged checkpoint of a running member', function () {
     const [leader, follower, third] = await ensemble()
     await third.close()
     await trees.reviveZnode(place(follower.status.id))
-    await backup(follower)
+    expect(await codeOf(backup(follower))).to.equal('BACKUP_DAMAGED')
     await fill(follower)
     await fill(leader)
     await start(third.status.id)
