@@ -63,7 +63,8 @@ describe('the memory of a durable throttler', function () {
   this.timeout(30_000)
 
   it('does not have the contexts of requests', async () => {
-    await using peer = await Peer.open({ id: 1, storage: memoryStorage() })
+    // With another storage, a job in libuv's pool has the context of a request until that job has run.
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
     const zk = await peer.client()
     const storage = new VivariumThrottlerStorage(zk, '/limits')
     const context = new AsyncLocalStorage<object>()

@@ -2,17 +2,14 @@
  * What the application has dropped or given up leaves nothing behind. Each test counts the promises that its requests
  * have made and that outlive a garbage collection: every wait, retry and loop has one.
  */
-import { setImmediate } from 'node:timers/promises'
-import { promiseHooks, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { promiseHooks } from 'node:v8'
 import { expect } from 'chai'
 import { type Client, json, OPEN_ACL_UNSAFE } from '../../../lib/index.js'
 import { IdAllocator, RateLimiter, Topic } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
+import { collectGarbage } from '../../support/garbage.js'
+import { eventually } from '../../support/until.js'
 import { requests } from './requests.js'
-
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
 
 const REQUESTS = 10
 const LIMITS = { timeout: 50 }
@@ -27,14 +24,6 @@ async function promisesOf(work: () => Promise<unknown>): Promise<WeakRef<object>
   const stop = promiseHooks.onInit(promise => void made.push(new WeakRef(promise)))
   await work().finally(() => stop())
   return made
-}
-
-/** A WeakRef keeps its target until the current job ends, and finalizers run in a later one. */
-async function collectAll(): Promise<void> {
-  await setImmediate()
-  collect()
-  await setImmediate()
-  await setImmediate()
 }
 
 const countAlive = (made: readonly WeakRef<object>[]) => made.filter(each => each.deref() !== undefined).length
@@ -71,7 +60,7 @@ describe('work that the application has dropped', function () {
       }
       const keepers = async (afterMs: number): Promise<string[]> => {
         await ensemble.advance(afterMs)
-        await collectAll()
+        await collectGarbage()
         return [...made].filter(([, promises]) => countAlive(promises) >= REQUESTS).map(([name]) => name)
       }
       // The unanswered reads of a limiter tell it that the ensemble is silent. They end at the client's timeout.
@@ -87,7 +76,7 @@ describe('work that the application has dropped', function () {
       for (let n = 1; n <= 30; n++) await new RateLimiter(zk, '/limits', { ...RATE, timeout: 2000 + n }).take(`${n}`)
     })
     for (let step = 0; step < 40; step++) await steady.take('steady').then(() => ensemble.advance(500))
-    await collectAll()
+    await collectGarbage()
     expect(countAlive(made)).to.be.below(30)
   })
 
@@ -104,13 +93,17 @@ describe('work that the application has dropped', function () {
     for (let n = 0; n < 20; n++) await allows(n)
     const kept = limiter(20)
     await kept.take()
-    await collectAll()
+    await collectGarbage()
     await ensemble.advance(10_000)
     expect(await allows(19), 'the count outlives its limiter').to.equal(false)
     await allows(0)
-    await collectAll()
+    await collectGarbage()
     await ensemble.advance(30_000)
-    expect(await zk.getEphemerals('/limits')).to.have.length(17)
+    // V8 does not promise to free an object in the first collection.
+    await eventually(async () => {
+      await collectGarbage()
+      expect(await zk.getEphemerals('/limits')).to.have.length(17)
+    }, 5000)
     expect([(await kept.take()).allowed, await allows(19)]).to.deep.equal([true, true])
   })
 
