@@ -29,7 +29,7 @@ async function rollOut(script: HostScript, started = (_peer: VirtualPeer) => {})
 
 const restartRenews: Bug = {
   name: 'a restart renews a TTL',
-  rows: ['L2'],
+  rows: ['L18'],
   apply: () => replaceMethod(LifetimeAges.prototype, 'serves', () => () => undefined),
 }
 
@@ -37,7 +37,7 @@ describe('a TTL znode from before the processes of all members', function () {
   this.timeout(60_000)
 
   plays(
-    'L2: ends five minutes after its TTL, in spite of rollouts',
+    'L18: ends five minutes after its TTL, in spite of rollouts',
     async () => {
       const script = await withToken()
       for (let round = 0; round < 3; round++) {
@@ -45,7 +45,7 @@ describe('a TTL znode from before the processes of all members', function () {
         await script.pass(170_000)
       }
       script.demand('C10', 'it outlasts the skew of clocks', exists(script))
-      await script.soon('L2', 'it is deleted', () => !exists(script), 40_000)
+      await script.soon('L18', 'it is deleted', () => !exists(script), 40_000)
     },
     restartRenews,
   )
@@ -69,6 +69,6 @@ describe('a TTL znode from before the processes of all members', function () {
     script.leader.crash(false)
     await script.pass(28_000)
     script.demand('C10', 'its holder could still renew it', exists(script))
-    await script.soon('L2', 'it is deleted', () => !exists(script), 10_000)
+    await script.soon('L18', 'it is deleted', () => !exists(script), 10_000)
   })
 })
