@@ -72,7 +72,7 @@ export class BroadcastChecker implements WorldObserver, LedgerListener {
   #steppedDown(peer: SimulatedPeer, epoch: number): void {
     const newest = this.#ledger.established
     if (newest === undefined || newest.epoch <= epoch) return
-    const { syncLimitTicks, tickMs } = this.#ledger.world.protocol
+    const { syncLimitTicks, tickMs } = peer.options.protocol
     const sinceMs = peer.now().monotonic - this.#clocksThen.get(peer.id)!
     if (sinceMs > (syncLimitTicks + 2) * tickMs + 100) {
       throw new Violation(

@@ -17,6 +17,7 @@ export function withWrites(count: number, { at, voters = 3, ...rest }: Options &
 /** Peer 1 is down and has missed the last writes. They end at `lastZxid` and were made before event `since`. */
 export function late(missed: number, options: Options = {}) {
   const { script, writer } = withWrites(2, options)
+  script.until('1 has the first writes', () => script.has(1, script.ledger.last))
   script.crash(1)
   script.writes(writer, missed)
   return { script, writer, lastZxid: script.lastOn(3), since: script.recording.event }

@@ -24,12 +24,18 @@ describe('DIFF', () => {
     () => {
       const script = Script.begin(5, { checkpointEntries: 32 })
       const writer = script.client(5)
+      // With an empty log, 1 would get a snapshot.
+      script.until('1 has the session', () => script.has(1, script.ledger.last))
       script.crash(1)
       script.writes(writer, 50)
+      script.all('all have all', ({ id }) => script.has(id, script.ledger.last))
       // After its start, a leader has in memory only what is newer than its checkpoint.
       script.crash(2, 3, 4, 5)
-      script.start(2, 3, 4, 5)
-      script.reached('5 leads', script.led(2, 3, 4, 5) === 5)
+      // Of four peers, three could elect a leader before they hear of 5.
+      script.start(3, 4, 5)
+      script.reached('5 leads', script.led(3, 4, 5) === 5)
+      script.start(2)
+      script.serving(2)
       script.attach(writer, 5)
       const since = script.recording.event
       script.start(1)

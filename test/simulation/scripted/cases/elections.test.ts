@@ -102,6 +102,9 @@ describe('an election', () => {
     script.start(1, 2)
     script.until('2 leads, and is not established', () => held.waiting && !script.status(2).serving)
     script.start(3)
+    script.soon('L5', '2 steps down', () => script.status(2).role !== 'leading', 1000)
+    // A link that stayed silent would be a second fault, which can cost an election of its own.
+    held.release()
     script.soon('L5', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 3000)
     const epochs = [...script.ledger.leaderships.keys()]
     script.demand('L5', 'after one more election at most', Math.max(...epochs) <= 3)

@@ -4,6 +4,7 @@
  */
 import { check } from '../../../../lib/core/operations/writes/check.js'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
+import { sameZxid } from '../../../../lib/model/zxid.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import { HostScript } from '../host-script.js'
 import { mutant, plays } from '../played.js'
@@ -128,6 +129,8 @@ describe('replicas', () => {
         return response.kind === 'error' ? response.code : response.kind
       }
       for (const { id } of script.peers) script.equal('Z26', `by ${id}`, await attempt(id), 'NO_AUTH')
+      const { zxid } = script.leader.host!.core.replica
+      await script.until('2 has the whole log', () => sameZxid(script.peer(2).host!.core.replica.zxid, zxid))
       script.leader.crash(false)
       await script.until('2 leads, and does not', () => script.leader?.id === 2 && script.leader.opened!.status.serving)
       await script.serving()

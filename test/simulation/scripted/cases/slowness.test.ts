@@ -100,6 +100,7 @@ describe('a leader that was stopped', () => {
         const client = script.world.client({ embedded: true, timeoutMs: 4000, keepsCounting: true })
         client.attach(script.peer(stopped))
         script.until('attached', () => client.attached)
+        script.all('all have its session', ({ id }) => script.has(id, script.ledger.last))
         const held = script.holdLink(sender, stopped, [message])
         script.crash(3)
         script.until('the message is in flight', () => held.waiting)

@@ -68,6 +68,7 @@ describe('checkpoints and snapshots', () => {
         const [first, base] = [disk.checkpointZxid, disk.base]
         const held = untilCheckpoint(script, writer)
         script.writes(writer, 2)
+        script.until('1 has logged them', () => script.has(1, script.ledger.last))
         const last = script.lastOn(1)
         script.cutPower(1, keeps)
         held.release()

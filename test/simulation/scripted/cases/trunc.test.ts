@@ -102,8 +102,8 @@ describe('TRUNC', () => {
       script.comeBack(3)
       script.reached('its log was cut', script.recording.receives(3, 2, 'truncate').length === 1)
       script.writes(writer, 3)
-      const lastZxid = script.lastOn(2)
-      script.until('3 has them', () => script.has(3, lastZxid))
+      const lastZxid = script.ledger.last
+      script.until('2 and 3 have them', () => script.has(2, lastZxid) && script.has(3, lastZxid))
       script.crash(1, 2, 3)
       script.start(3)
       script.demand('Z14', 'it begins with what it wrote', script.has(3, lastZxid) && same(script))

@@ -103,6 +103,7 @@ describe('watches', () => {
       await script.of(writer.create('/app', ''))
       await script.of(writer.create('/app/n', '1'))
       await script.of(writer.create('/n', 'of others'))
+      await script.of(watcher.sync('/'))
       const values: (string | undefined)[] = []
       const children: string[][] = []
       const events: string[] = []
@@ -140,6 +141,7 @@ describe('watches', () => {
       const story = await begin()
       const { script, cut, watcher, writer } = story
       await script.of(writer.create('/x', 'here'))
+      await script.of(watcher.sync('/'))
       const exists: boolean[] = []
       const events: string[] = []
       watcher.exists$('/x').subscribe(state => exists.push(state.exists))
