@@ -10,6 +10,7 @@ import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
 import { cleanUp, later, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { openShop } from './shop.js'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
@@ -94,7 +95,7 @@ describe('the admin page in a browser', function () {
   })
 
   it('shows what each instance makes of its settings, and is not healthy while one refuses them', async () => {
-    const [own] = (await openPeers(1, { service: 'orders' })) as [Peer]
+    const [own] = (await openPeers(1, { service: 'orders', clock: steadyClock })) as [Peer]
     const orders = await own.client({ codec: text })
     await orders.create('/config', '{"poolSize":8,"password":"hunter2","<b>":1}')
     const defaults = { poolSize: 5, password: '' }
