@@ -6,7 +6,8 @@ import { Counter, Lock, MultiLock, Queue, Semaphore, Topic } from '../../../lib/
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { upTo } from '../../support/peers/observations.js'
 
-const USES = 20
+/** The delays of the network are random, so fewer uses give a mean that may round to another number. */
+const USES = 100
 const nothing = (): void => undefined
 
 describe('the round trips of a recipe', () => {

@@ -73,8 +73,9 @@ describe('K18: the failures of a queue', () => {
     const began = ensemble.clock.now()
     const seconds = paths.map((): number[] => [])
     for (const [index, path] of paths.entries()) {
+      // A worker rounds its wait down to whole ms.
       const handle: Handle = ({ value }) =>
-        seconds[index]!.push(Math.floor((ensemble.clock.now() - began) / 1000)) && pause(value as number)
+        seconds[index]!.push(Math.floor(Math.ceil(ensemble.clock.now() - began) / 1000)) && pause(value as number)
       void work(handle, { concurrency: 4 }, new Queue(zk, path, options))
       await ensemble.advance(50)
     }
