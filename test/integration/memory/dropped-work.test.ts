@@ -7,8 +7,8 @@ import { expect } from 'chai'
 import { type Client, json, OPEN_ACL_UNSAFE } from '../../../lib/index.js'
 import { IdAllocator, RateLimiter, Topic } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
-import { collectGarbage } from '../../support/garbage.js'
 import { eventually } from '../../support/until.js'
+import { collectGarbage } from './garbage.js'
 import { requests } from './requests.js'
 
 const REQUESTS = 10
