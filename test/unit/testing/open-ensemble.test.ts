@@ -122,7 +122,8 @@ describe('openEnsemble', () => {
         expect(await call).to.equal('CLOSED')
         expect(await waiting).to.equal('CLOSED')
         expect(completed).to.equal(true)
-        expect(handles()).to.equal(before)
+        // A timer of an earlier test may have ended meanwhile.
+        expect(handles()).to.be.at.most(before)
         for (const late of [() => ensemble.kill(1), () => ensemble.advance(1), () => ensemble.client(1)])
           expect(await code(late)).to.equal('CLOSED')
       })
