@@ -103,21 +103,22 @@ async function giveToOwner(built: string): Promise<void> {
 async function handOver(built: string, waiting: string, { dataDir, ensemble }: NewDirectory): Promise<string[]> {
   // The peer may have joined an ensemble meanwhile.
   await requireUnused(dataDir)
-  await rm(path.join(waiting, RESTORED), { recursive: true, force: true })
-  await renameEntry(built, path.join(waiting, RESTORED))
-  await syncDirectory(waiting)
+  // This comes first: a peer that sees the data releases its lock briefly, and fails if it cannot take it again.
   const lock = await lockFile(path.join(waiting, HELD), false).catch(unlessMissing)
-  if (lock === undefined) {
-    const name = JSON.stringify(ensemble)
-    return [
-      `a peer that waits there takes the data at once if its ensemble is ${name}, or else when it starts as ${name}`,
-    ]
-  }
   try {
+    await rm(path.join(waiting, RESTORED), { recursive: true, force: true })
+    await renameEntry(built, path.join(waiting, RESTORED))
+    await syncDirectory(waiting)
+    if (lock === undefined) {
+      const name = JSON.stringify(ensemble)
+      return [
+        `a peer that waits there takes the data at once if its ensemble is ${name}, or else when it starts as ${name}`,
+      ]
+    }
     await adoptRestored(waiting)
     return []
   } finally {
-    await lock.release()
+    await lock?.release()
   }
 }
 
