@@ -1,10 +1,13 @@
 /** `vivarium backup`, `verify` and `restore`, and the other ways from an ensemble with a logged list to a new one. */
 import { EventEmitter, on } from 'node:events'
-import { chown, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import files, { chown, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
+import { dirname, join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, digestOf, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
+import { HELD } from '../../../lib/storage/level/directory/directory-lock.js'
+import { lockFile } from '../../../lib/storage/level/directory/file-lock.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type Surroundings, vivarium } from '../../support/command-line.js'
 import { addLarge, KEY } from '../../support/peers/backups.js'
@@ -223,6 +226,30 @@ describe('from an ensemble with a logged list to a new one', function () {
       expect(await readdir(at(`${ensemble}/a`))).to.not.include('restored')
       await ends(64, `restore @saved --key-file @key --data-dir @${ensemble}/a --ensemble again`, /data of a peer/)
     })
+
+  it('restore tries the lock before the data appear, since a member that sees them releases its lock', async () => {
+    const held = join(at('locked-first'), HELD)
+    await mkdir(dirname(held), { recursive: true })
+    for (const file of [held, at('locked-first/first-start')]) await writeFile(file, '')
+    const original = files.rename
+    const wasLocked: boolean[] = []
+    files.rename = async (from, to) => {
+      if (`${to}`.endsWith('restored')) {
+        const lock = await lockFile(held, false)
+        wasLocked.push(lock === undefined)
+        await lock?.release()
+      }
+      return original(from, to)
+    }
+    syncBuiltinESMExports()
+    try {
+      await ends(0, 'restore @saved --key-file @key --data-dir @locked-first --ensemble locked', /^restored/m)
+    } finally {
+      files.rename = original
+      syncBuiltinESMExports()
+    }
+    expect(wasLocked).to.deep.equal([true])
+  })
 
   it('restored data beside a first start survive a crash while they move, and replace no other data', async () => {
     const staged = async (name: string): Promise<string> => {
