@@ -32,3 +32,6 @@ export async function checkpoint(dataDir: string, ensemble: string, id = 1): Pro
   await storage.checkpoint(replica.captureChanges())
   await storage.close()
 }
+
+export { HELD } from '../../../lib/storage/level/directory/directory-lock.js'
+export { lockFile } from '../../../lib/storage/level/directory/file-lock.js'
