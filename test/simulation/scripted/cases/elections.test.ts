@@ -105,7 +105,7 @@ describe('an election', () => {
     script.soon('L5', '2 steps down', () => script.status(2).role !== 'leading', 1000)
     // A link that stayed silent would be a second fault, which can cost an election of its own.
     held.release()
-    script.soon('L5', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 3000)
+    script.soon('L5', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 2000)
     const epochs = [...script.ledger.leaderships.keys()]
     script.demand('L5', 'after one more election at most', Math.max(...epochs) <= 3)
     script.demand('Z13', 'nothing is lost of what is committed', script.leader !== 3 || script.has(1, own))
