@@ -60,6 +60,20 @@ describe('a TTL znode from before the processes of all members', function () {
     script.demand('C10', 'it exists', exists(script))
   })
 
+  it('C10: outlasts a clock that is ahead at the start, and is then corrected', async () => {
+    const script = await withToken()
+    for (const peer of script.peers) peer.crash(false)
+    for (const peer of script.peers) {
+      const started = peer.start()
+      peer.process!.stepWall(100 * TTL_MS)
+      await script.of(started)
+    }
+    await script.serving()
+    for (const peer of script.peers) peer.process!.stepWall(-100 * TTL_MS)
+    await script.pass(2 * MINUTE_MS)
+    script.demand('C10', 'it exists', exists(script))
+  })
+
   it('C10: has a minute after a long stop of all, also through an election', async () => {
     const script = await withToken()
     for (const peer of script.peers) peer.crash(false)

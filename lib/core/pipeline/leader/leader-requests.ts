@@ -69,6 +69,7 @@ export class LeaderRequests implements Submission {
   readonly #denied = new DeniedSessions()
   readonly #expiry: ExpiryQueue
   readonly #reaper: Reaper
+  readonly #ages: LifetimeAges
   #draining = false
 
   constructor(deps: LeaderRequestsDependencies, now: Now) {
@@ -83,6 +84,7 @@ export class LeaderRequests implements Submission {
       const extraMs = graceMs - deps.leader.ageRelay.inheritedMs(record)
       this.#expiry.track(record.session, record.timeoutMs, now.monotonic, extraMs)
     }
+    this.#ages = deps.ages
     this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic, message =>
       deps.outbox.report('warn', message),
     )
@@ -187,6 +189,8 @@ export class LeaderRequests implements Submission {
   expire(now: Now): void {
     if (this.#draining) return
     for (const session of this.#expiry.expired(now.monotonic)) this.#prepare.close(session, now)
+    // A clock that was ahead at the start may have been corrected since.
+    this.#ages.noteClock(now)
     for (const request of this.#reaper.due(now.monotonic)) this.#prepare.reap(request, now)
   }
 
