@@ -83,11 +83,12 @@ export class Tickets {
    * Takes the tickets, and resolves when each has its turn. If a request fails, it resolves with that error.
    * @param attemptMs the duration of the call's last attempt
    * @param hasLostTurn whether that attempt has lost in spite of its ticket
+   * @param isLast whether the call fails if it loses this turn
    */
-  async awaitTurn(attemptMs: number, hasLostTurn: boolean): Promise<ZooKeeperError | undefined> {
+  async awaitTurn(attemptMs: number, hasLostTurn: boolean, isLast: boolean): Promise<ZooKeeperError | undefined> {
     // If the machine or the function is slow for this call, it is likely slow for the others too.
     const firstMs = Math.min(Math.max(2 * attemptMs, TURN_MS_MIN), TURN_MS_MAX)
-    this.#data = text.encode(this.#turnFor(attemptMs, hasLostTurn))
+    this.#data = text.encode(this.#turnFor(attemptMs, hasLostTurn, isLast))
     // The deletes of a client that closes must precede the end of its session.
     this.#unlisten = this.#session.held.present?.onEnd(() => this.leave())
     try {
@@ -110,7 +111,7 @@ export class Tickets {
     this.#delete(this.#unneeded())
   }
 
-  #turnFor(attemptMs: number, hasLostTurn: boolean): string {
+  #turnFor(attemptMs: number, hasLostTurn: boolean, isLast: boolean): string {
     const neededMs = Math.ceil(1.5 * attemptMs) + TURN_MS_MIN
     const reads = [...this.#queues.values()].includes('reader')
     // A first ticket that is its call's only one waits for no outer function. So nested calls need not pass it again.
@@ -118,7 +119,7 @@ export class Tickets {
     // A function that needs more than the longest turn would only delay the others.
     if (asksForTime && 1.5 * attemptMs <= TURN_MS_MAX) return `${Math.max(neededMs, LONG_TURN_MS)}`
     // The lost turn may have passed while the call waited in another queue.
-    return `${ESTIMATE}${hasLostTurn ? LONG_TURN_MS : Math.min(neededMs, LONG_TURN_MS)}`
+    return `${ESTIMATE}${hasLostTurn || isLast ? LONG_TURN_MS : Math.min(neededMs, LONG_TURN_MS)}`
   }
 
   #unneeded(): string[] {

@@ -212,7 +212,7 @@ export class Turn {
     if (queues.size === 0) return
     this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
     this.#tickets = new Tickets(this.#dependencies, queues)
-    const turn = this.#tickets.awaitTurn(attemptMs, facts.hadTicket)
+    const turn = this.#tickets.awaitTurn(attemptMs, facts.hadTicket, isNextLast)
     this.#setBlocked(true)
     const failure = await this.#within(turn).finally(() => this.#setBlocked(false))
     if (failure === undefined) return

@@ -133,6 +133,20 @@ describe('L19: calls that compete for a znode', function () {
     })
   }
 
+  it('gives the last attempt a long turn, although the former ones were quick', async () => {
+    await open()
+    let runs = 0
+    const call = clients[1]!.transact(
+      async view => {
+        view.set('/a', plusOne(await view.get('/a')))
+        await sleep(++runs === 1 ? 5 : 200)
+      },
+      { attemptsMax: 2 },
+    )
+    await Promise.all([call, compete([update(zk)], { ms: 400 })])
+    expect(runs).to.equal(2)
+  })
+
   it('a mutant that takes no tickets starves the followers @mutant', async () => {
     await open()
     const undo = replaceMethod(Tickets.prototype, 'awaitTurn', () => async () => undefined)
