@@ -4,6 +4,7 @@
  * - A znode has one transaction at a time, and each attempt applies the waiting calls in their order.
  * - A call settles only after its transaction has checked the read, also if the call has thrown.
  * - Calls of `set` alone need no read. If their write is refused, or finds tickets, they get a transaction too.
+ *   So they do while an earlier transaction waits for its first read, because they would overtake it.
  * - Only a conflict repeats a call. Any other failure rejects the calls of that attempt.
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
@@ -64,6 +65,8 @@ export class WriteBatches {
   readonly #batches = new Map<string, Batch>()
   /** Those without a transaction. */
   readonly #waiting = new LinkedQueue<Batch>()
+  /** Those whose transaction waits for its first read. */
+  readonly #reading = new Set<Batch>()
   /** A new controller is costly on Node.js 20, so those that have not aborted are used again. */
   readonly #controllers: AbortController[] = []
   /** The client without chroot and codec. */
@@ -150,8 +153,12 @@ export class WriteBatches {
     // Each call has its own timeout.
     const limits = { signal: emptied.signal, timeout: TIMER_MS_MAX }
     const [first] = batch.calls
-    const isSettled = first!.set && this.#internals.hasZxidChecks && (await this.#setWithoutRead(batch, limits))
-    if (!isSettled) await commit(batch, limits)
+    const needsRead = !first!.set || !this.#internals.hasZxidChecks || this.#reading.size > 0
+    if (needsRead || !(await this.#setWithoutRead(batch, limits))) {
+      this.#reading.add(batch)
+      await commit(batch, limits, () => this.#reading.delete(batch))
+      this.#reading.delete(batch)
+    }
     batch.emptied = undefined
     if (!emptied.signal.aborted) this.#controllers.push(emptied)
     this.#transactions--
@@ -186,11 +193,12 @@ export class WriteBatches {
   }
 }
 
-async function commit({ zk, path, calls }: Batch, { signal, timeout }: CallOptions): Promise<void> {
+async function commit({ zk, path, calls }: Batch, { signal, timeout }: CallOptions, onRead: () => void): Promise<void> {
   const limits = { signal, timeout, attemptsMax: Number.MAX_SAFE_INTEGER }
   let included = [...calls]
   const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
     const read = await recorded.data(path)
+    onRead()
     let [data, bytes] = [read, 0]
     included = []
     for (const call of [...calls]) {

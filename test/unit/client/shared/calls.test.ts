@@ -32,6 +32,15 @@ describe('a shared value', () => {
     expect([seen.values, seen.ends]).to.deep.equal([[{ list: [1] }, null, { list: [1] }], ['complete']])
   })
 
+  it('lets no set overtake an earlier update of another znode', async () => {
+    const paths = ['/a', '/b', '/c', '/d']
+    const values = await Promise.all(paths.map(path => sharedValue(world.zk, path, { initial: 0 })))
+    for (const value of values) await value.set(0)
+    await Promise.all(values.map((value, at) => (at === 1 ? value.update(n => n + 1) : value.set(1))))
+    const zxids = await Promise.all(paths.map(async path => (await world.zk.exists(path))!.mzxid))
+    expect(zxids).to.deep.equal(zxids.toSorted((a, b) => Number(a - b)))
+  })
+
   it('lets no call of a write harm another', async () => {
     const list = await sharedValue<string[]>(world.zk, '/list', { initial: [] })
     const [before, within] = [new AbortController(), new AbortController()]
