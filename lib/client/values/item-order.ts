@@ -12,11 +12,11 @@ export function inOrderOf(like: unknown, value: unknown, moved: unknown = value,
   if (Array.isArray(like) && Array.isArray(value) && Array.isArray(moved)) {
     if (value.length > like.length || value.length !== moved.length) return moved
     const items = new Array<unknown>(like.length).fill(undefined)
-    const positions =
-      positionsById(
-        like,
-        value.map(item => partOf(item, 'id')),
-      ) ?? inputPositions(like, Array.from(value, describe))
+    const ids = value.map(item => partOf(item, 'id'))
+    // An id that the input lacks is made by the schema, perhaps from the item's position.
+    const hasDerivedIds = Array.isArray(input) && ids[0] !== undefined && partOf(input[0], 'id') === undefined
+    const known = hasDerivedIds && input.length === like.length ? input : like
+    const positions = positionsById(known, ids) ?? inputPositions(known, Array.from(value, describe))
     // To swap equal inputs changes nothing. Their outputs differ by position, as in a tuple.
     if (Array.isArray(input) && positions.every((to, at) => isSameJson(input[to], input[at])))
       positions.sort((a, b) => a - b)

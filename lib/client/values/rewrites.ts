@@ -158,8 +158,19 @@ function withStoredForms(
   originals: ReadonlyMap<unknown, unknown>,
   misread?: MisreadFields,
 ): unknown {
-  const visit = (former: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown => {
+  /** The objects in former items. A copy of an item has no origin, but still holds these. */
+  const inItems = new Map<unknown, Former>()
+  const addFields = ({ stored, before }: Former): void => {
+    for (const [key, part] of before.fields ?? []) {
+      const field = { stored: partOf(stored, key), before: part }
+      if (field.stored === undefined || !(part.fields || part.items)) continue
+      inItems.set(part.value, field)
+      addFields(field)
+    }
+  }
+  const visit = (replaced: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown => {
     if (differences(made.value, partAt(read, path)).length === 0) return made.value
+    const former = replaced ?? inItems.get(originals.get(made.value))
     const untouched = former?.before.text === made.text ? former : conversions?.(made, path)
     if (untouched) return untouched.stored
     if (made.items) {
@@ -169,6 +180,7 @@ function withStoredForms(
         originals.has(value) ? byObject.get(originals.get(value)) : undefined,
       )
       const origins = misread ? matchItems(made.items, items, same, true).origins : similarItems(made.items, items)
+      if (origins.includes(undefined)) items.forEach(addFields)
       const ofCopies = misread && origins.includes(undefined) ? conversionsOf(made.items, items, path, misread) : []
       return made.items.map((item, at) => visit(origins[at], item, [...path, at], conversions ?? ofCopies[at]))
     }

@@ -246,6 +246,28 @@ describe('the check of a write with a schema', () => {
     expect(await world.stored('/v')).to.deep.equal([first, { free: 1, trial: { began: 1.8e12 } }])
   })
 
+  it('stores a default object only if one of its numbers can be a time of this century', async () => {
+    const isStored = async (n: number) => {
+      await (await open(z.object({ plan: z.object({ n: z.number() }).default({ n }) }))).set({})
+      return 'plan' in ((await world.stored('/v')) as object)
+    }
+    for (const size of [2e9, 5e9, 5_100_000_000, 1e11, 2e12]) expect(await isStored(size), `${size}`).to.equal(false)
+    for (const time of [1_798_920_127, 1_798_920_127_001]) expect(await isStored(time), `${time}`).to.equal(true)
+  })
+
+  it('reorders a list whose ids the schema derives from the positions', async () => {
+    const schema = z.array(z.object({ free: z.number() })).transform(all => all.map((show, id) => ({ ...show, id })))
+    const stored = [1, 2, 3].map(free => ({ free, card: free }))
+    expect(await storedBy('shared update', schema, stored, all => all.reverse())).to.deep.equal(stored.toReversed())
+  })
+
+  it('lets a plain update keep the stored form of a converted object in a copied item', async () => {
+    const schema = z.array(z.object({ free: z.number(), terms: z.object({ hold }) }))
+    const stored = [1, 2].map(card => ({ free: 3, terms: { hold: 1, card } }))
+    const written = await storedBy('plain update', schema, stored, all => all.reverse().map(sell))
+    expect([written, world.warnings]).to.deep.equal([stored.toReversed().map(sell), []])
+  })
+
   it('stores a time beside a default object that cannot be stored', async () => {
     const since = z.object({ at: z.date() }).default({ at: new Date(0) })
     await (await open(z.object({ since, at: z.number().default(1.8e12) }))).set({})
