@@ -8,7 +8,7 @@ type Done = (error?: unknown, data?: SessionData) => void
 
 const HOUR_MS = 3_600_000
 const ended = (): Entry => ({ until: Date.now() + HOUR_MS })
-/** `expires` may be false, or `new Date(0)`, which `expiresAt` would take for seconds. */
+/** `expires` may be false, or a date in 1970, whose number `expiresAt` would take for seconds. */
 const endOf = ({ cookie: { expires } }: SessionData) =>
   expires ? Math.max(new Date(expires).getTime(), Date.now() - HOUR_MS) : Date.now() + 24 * HOUR_MS
 

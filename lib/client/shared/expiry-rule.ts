@@ -73,7 +73,10 @@ export class ExpiryRule {
       // The message of the error may quote the entry.
       return this.#ignore(`it throws ${error instanceof Error ? error.name : typeof error}`)
     }
-    const time = Object.prototype.toString.call(result) === '[object Date]' ? Number(result) : result
+    const isDate = Object.prototype.toString.call(result) === '[object Date]'
+    const time = isDate ? Number(result) : result
+    // These two dates are the usual way to delete a cookie. The number 0 often means never.
+    if (isDate && (time === 0 || time === 1)) return time
     if (typeof time === 'number') return time >= TIME_MIN ? time : this.#ignore(`it returns ${time}`)
     // The warning reports an async function.
     onRejection(result, () => undefined)

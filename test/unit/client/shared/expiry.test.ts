@@ -176,6 +176,18 @@ describe('a shared map whose entries expire', () => {
     ])
   })
 
+  it('ends an entry with the date that deletes a cookie, and not with the number 0', async () => {
+    const map = await open({ expiresAt: time => (time < 0 ? 0 : new Date(time)) })
+    await Promise.all([map.set('a', 0), map.set('b', 1), map.set('c', -1)])
+    await advance(MINUTE)
+    expect([[...map.keys()], await stored()]).to.deep.equal([['c'], ['c']])
+  })
+
+  it('says that the entry is missing if an update then returns nothing', async () => {
+    const { message } = await rejectionOf((await open({ ttl: HOUR })).update('a', n => (n && n + 1) as number))
+    expect(message).to.match(/BAD_ARGUMENTS.*returned nothing.*is missing.*throw/)
+  })
+
   it('warns once of an expiresAt that counts from the present time', async () => {
     await (await open({ expiresAt: ms => now() + ms })).set('a', 500)
     await advance(3000)
