@@ -234,14 +234,15 @@ describe('crash table', () => {
       const data = await make()
       await withCheckpoint(data)
       await data.with(async storage => {
-        const { values } = Level.prototype
-        Level.prototype.values = function (this: unknown, ...args: unknown[]) {
-          const iterator = (values as Pass).apply(this, args)
+        const { iterator: open } = Level.prototype
+        Level.prototype.iterator = function (this: unknown, ...args: unknown[]) {
+          const iterator = (open as Pass).apply(this, args)
           const nextv = iterator.nextv.bind(iterator)
           iterator.nextv = (async (size: number) =>
-            (await nextv(size)).map((value: unknown) =>
-              flipped(value as Buffer, (value as Buffer).length - 9),
-            )) as never
+            (await nextv(size)).map(([key, value]: [Buffer, Buffer]) => [
+              key,
+              flipped(value, value.length - 9),
+            ])) as never
           return iterator
         } as never
         try {
@@ -251,7 +252,7 @@ describe('crash table', () => {
           })()
           expect(await codeOf(reading)).to.equal('DATA_CORRUPT')
         } finally {
-          Level.prototype.values = values
+          Level.prototype.iterator = open
         }
       })
     })
