@@ -71,6 +71,8 @@ interface Instance {
 
 /** How long an instance waits for the others when it opens and closes, and they for its last frames. */
 const GRACE_MS = 1000
+/** An opening instance waits in steps, so that its own stall uses up only one of them. */
+const GRACE_STEPS = 10
 /** The instance with the larger id dials first. The other one begins this much later. */
 const SECOND_DIAL_MS = 500
 const [REDIAL_FIRST_MS, REDIAL_LONGEST_MS] = [25, 2000]
@@ -215,7 +217,7 @@ export class Mesh {
   }
 
   /**
-   * Waits for at most GRACE_MS. Resolves with true if an instance is still telling its subjects then: a message before
+   * Waits for about GRACE_MS. Resolves with true if an instance is still telling its subjects then: a message before
    * the last of them would be a gap in all the rest. An instance that joins later waits for this one.
    */
   #awaitReady(earlier: readonly string[]): Promise<boolean> {
@@ -226,17 +228,23 @@ export class Mesh {
       if (link !== undefined) return this.#protocols.every(protocol => protocol.isReady?.(link) ?? true)
       return id !== this.id && (this.#instances.get(id)?.saidBye ?? !this.#instances.has(id))
     }
-    const atLimit = (): boolean => {
-      signal.throwIfAborted()
-      return isTelling
+    const { clock } = this.#internals
+    const atAbort = (): never => {
+      throw signal.reason
     }
-    return waitFor(this.#internals.clock, { ms: GRACE_MS, signal }, atLimit, resolve => {
+    return waitFor<boolean>(clock, { signal }, atAbort, resolve => {
+      let cancel: () => void
+      const wait = (steps: number): void => {
+        cancel = clock.schedule(GRACE_MS / GRACE_STEPS, () => (steps > 1 ? wait(steps - 1) : resolve(isTelling)))
+      }
+      wait(GRACE_STEPS)
       this.#onProgress = telling => {
         isTelling ||= telling !== undefined && !isReady(telling.id)
         if (earlier.every(isReady)) resolve(false)
       }
       this.#onProgress()
       return () => {
+        cancel()
         this.#onProgress = undefined
       }
     })

@@ -19,6 +19,22 @@ describe('a bus at its limits', () => {
     expect(upTo(9000).filter(index => bus.subscribers(subject(index)) !== 1)).to.deep.equal([])
   })
 
+  it('causes no gap if a new instance stalls while it waits for its links', async () => {
+    const { ensemble, one, two, three } = bench
+    await Promise.all([one, two, three].map(({ bus }) => bus.close()))
+    const [first, second] = [1, 2, 3].filter(id => id !== ensemble.leader()) as [number, number]
+    const heard = await bench.listen(await bench.open(first))
+    ensemble.pause(first)
+    const published = bench.open(second).then(({ bus }) => bus.publish('news', 1))
+    await ensemble.advance(200)
+    ensemble.pause(second)
+    await ensemble.advance(1200)
+    for (const id of [second, first]) ensemble.resume(id)
+    await published
+    await settle()
+    expect(heard).to.deep.equal([1])
+  })
+
   it('keeps 64 MiB of a burst, counts the rest, and sends all before it closes', async () => {
     const heard = await bench.listen(bench.two)
     const large = 'x'.repeat(2 ** 20 - 2000)
