@@ -104,6 +104,9 @@ export async function startVivarium(
   const peers = all.map(server => ({ host: network.address(server), port: ports[all.length + server]! }))
   const members = new Map<number, Member>()
   const listeners: (() => void)[] = []
+  const changed = () => {
+    for (const listener of listeners.splice(0)) listener()
+  }
   const dataDir = (server: number) => join(directory, String(server))
   const start: VivariumEnsemble['start'] = (server, more) => {
     const at = monotonicMs()
@@ -115,8 +118,9 @@ export async function startVivarium(
     child.on('message', (message: MemberStatus | Answer) => {
       if (message.kind !== 'status') return
       member.status = message
-      for (const listener of listeners.splice(0)) listener()
+      changed()
     })
+    child.once('exit', changed)
     return at
   }
   const leadership = () => leadershipOf(new Map([...members].map(([server, { status }]) => [server, status])))
@@ -124,6 +128,8 @@ export async function startVivarium(
     for (;;) {
       const found = leadership()
       if (found !== undefined) return found.server
+      for (const [server, { child }] of members)
+        if (child.exitCode !== null) throw new Error(`member ${server + 1} has ended with code ${child.exitCode}`)
       await new Promise<void>(resolve => listeners.push(resolve))
     }
   }
