@@ -191,7 +191,9 @@ export const hostMutants: readonly HostMutant[] = [
   },
   {
     name: 'a chunk of a snapshot is lost',
-    rows: ['R1', 'L3'],
+    // The receiver refuses each such snapshot, so it never serves.
+    rows: ['L1'],
+    liveness: true,
     scenario: snapshots,
     apply: () => replaceMethod(SnapshotReceiver.prototype, 'chunk', () => () => true),
   },
