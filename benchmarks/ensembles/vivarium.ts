@@ -129,7 +129,8 @@ export async function startVivarium(
       const found = leadership()
       if (found !== undefined) return found.server
       for (const [server, { child }] of members)
-        if (child.exitCode !== null) throw new Error(`member ${server + 1} has ended with code ${child.exitCode}`)
+        if (child.exitCode !== null || child.signalCode !== null)
+          throw new Error(`member ${server + 1} has ended with ${child.signalCode ?? `code ${child.exitCode}`}`)
       await new Promise<void>(resolve => listeners.push(resolve))
     }
   }
