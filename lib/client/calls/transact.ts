@@ -43,7 +43,7 @@ export function transact<T, R>(
     throw badArguments('transact: attemptsMax must be a whole number from 1')
   const turn = updates.turn(undefined, scope)
   return turn.run(undefined, attemptsMax, () => {
-    const recorded = new ReadsAndWrites(requests, scope, updates.warnOnce)
+    const recorded = new ReadsAndWrites(requests, scope, updates)
     const decided = () => turn.awaitChange(Promise.resolve(decide(new TransactionView(recorded, codec))))
     return run(turn, recorded, decided, scope)
   })

@@ -13,8 +13,9 @@ import type { CallScope } from '../session/session-types.js'
 import type { Watches } from '../streams/watches.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
+import { ConversionWarning, type Warn } from '../values/conversion-warning.js'
 import { lacksReturn } from '../values/missing-return.js'
-import { encodeRewrite, rewriteSource, type WarnOnce } from '../values/rewrites.js'
+import { encodeRewrite, type RewriteWarnings, rewriteSource } from '../values/rewrites.js'
 import type { Stat } from '../values/stat.js'
 import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
 import type { Requests } from './requests.js'
@@ -25,9 +26,11 @@ export type Change<T> = (value: T | undefined, stat: Stat | undefined) => T | un
 
 const CLEARS = 'the function of an update returned nothing, which clears the value. Return the new value'
 
-export class Updates {
+export class Updates implements RewriteWarnings {
   readonly #dependencies: TurnDependencies
   readonly #warnings = new Set<string>()
+  readonly #warn: Warn = (message, fields) => this.#dependencies.session.channel.warn?.(message, fields)
+  readonly conversions = new ConversionWarning(this.#warn)
 
   constructor(session: Session, watches: Watches, random: ClientRandom) {
     const locks = session.channel.updateLocks ?? new UpdateLocks()
@@ -62,7 +65,7 @@ export class Updates {
         if (made === undefined && given !== undefined && lacksReturn(codec, path, current!.data, given, change))
           this.warnOnce(CLEARS, { path })
         value = made
-        return encodeRewrite(codec, path, made, source, this.warnOnce)
+        return encodeRewrite(codec, path, made, source, this)
       }
       turn.beginChange()
       const changed = change(given, current?.stat)
@@ -77,8 +80,8 @@ export class Updates {
     return { value, stat }
   }
 
-  readonly warnOnce: WarnOnce = (message, fields) => {
-    if (!this.#warnings.has(message)) this.#dependencies.session.channel.warn?.(message, fields)
+  readonly warnOnce: Warn = (message, fields) => {
+    if (!this.#warnings.has(message)) this.#warn(message, fields)
     this.#warnings.add(message)
   }
 }

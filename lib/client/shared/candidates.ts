@@ -1,4 +1,12 @@
-/** The ways to store what a function has made from a shared value, each with the result of its check. */
+/**
+ * The ways to store what a function has made from a shared value. The first that is read back as it was made wins.
+ * 1. That value itself, if the schema has changed nothing in the former one: `{ free: 8 }`.
+ * 2. A merge that knows list items by `id`: `{ ...show, free: 8 }` keeps the stored `card` of that show.
+ * 3. A merge that knows only the same objects and equal values: a changed copy of a migrated item is written whole.
+ * 4. A merge that knows no items: a sorted list with converted keys. 5. The value itself, without unknown fields.
+ * A failed merge is tried again, adapted to another variant of a union, and with the stored forms of misread fields.
+ * This list is closed. A schema that needs a further way needs a codec, and its case is a row in the manual's limits.
+ */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { type Codec, json } from '../values/codec.js'
 import {
@@ -36,7 +44,9 @@ interface Format {
   withDefaults(path: string, encoded: Encoded, parts: readonly Part[]): Encoded | undefined
 }
 
-type Merge = Pick<StoredForm, 'value' | 'removed' | 'otherNames' | 'hasDropped'>
+type Merge = Pick<StoredForm, 'value' | 'removed' | 'otherNames' | 'hasDropped'> & {
+  readonly mayBeRenumbered?: boolean
+}
 
 interface Candidate extends ReadBack {
   readonly form?: Merge | undefined

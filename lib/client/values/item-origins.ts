@@ -9,6 +9,9 @@ export interface Former {
   readonly before: Description
 }
 
+/** A changed item, and the former one with its `id`. */
+export type Copy = readonly [made: Description, origin: Former]
+
 export const idOf = ({ fields }: Description): string | undefined => fields?.get('id')?.text
 
 export function itemsOf({ stored, before: { items } }: Former): Former[] {
@@ -25,7 +28,7 @@ export function matchItems(
   items: readonly Former[],
   same: readonly (Former | undefined)[],
   usesIds: boolean,
-): { origins: (Former | undefined)[]; lost: Former[] } {
+): { origins: (Former | undefined)[]; lost: Former[]; copies: Copy[] } {
   const lost = new Map(items.map(item => [item.before, item]))
   const take = (item: Former | undefined) => (item && lost.delete(item.before) ? item : undefined)
   same.forEach(take)
@@ -34,7 +37,31 @@ export function matchItems(
   const equal = made.map((item, at) => same[at] ?? take(byText.get(item.text)?.pop()))
   const byId = new Map<string | undefined, Former | undefined>([[undefined, undefined]])
   if (usesIds) for (const item of items) byId.set(idOf(item.before), byId.has(idOf(item.before)) ? undefined : item)
-  return { origins: made.map((item, at) => equal[at] ?? take(byId.get(idOf(item)))), lost: [...lost.values()] }
+  const copies: Copy[] = []
+  const origins = made.map((item, at) => {
+    const origin = equal[at] ?? take(byId.get(idOf(item)))
+    if (origin !== equal[at]) copies.push([item, origin!])
+    return origin
+  })
+  return { origins, lost: [...lost.values()], copies }
+}
+
+/** The copies whose fields beside the `id` all equal those of a former item, and not those of their origin. */
+export function copiesOfOthers(copies: readonly Copy[], items: readonly Former[]): Copy[] {
+  const textOf = ({ fields }: Description) =>
+    Array.from(fields ?? [], ([key, { text }]) => (key === 'id' ? '' : `${String(key)}=${text}`))
+      .sort()
+      .join()
+  const values = new Set<string>()
+  for (const [{ fields }] of copies) for (const { text } of fields!.values()) values.add(text)
+  // Most items have a value that no copy has, which spares their text.
+  const mayEqual = ({ fields }: Description): boolean => {
+    for (const [key, { text }] of fields ?? []) if (key !== 'id' && !values.has(text)) return false
+    return true
+  }
+  const texts = new Set(items.flatMap(({ before }) => (mayEqual(before) ? textOf(before) : [])))
+  if (texts.size === 0) return []
+  return copies.filter(([copy, { before }]) => texts.has(textOf(copy)) && textOf(copy) !== textOf(before))
 }
 
 /** For each item, the only former one with an equal field, or else the one at its position. */

@@ -42,7 +42,7 @@ describe('the check of a write with a schema', () => {
         { ...a, free: 2 },
         { ...b, free: 1 },
       ])
-      expect([written, world.warnings]).to.deep.equal([[1, 2].map(hold => ({ free: 3 - hold, hold })), []])
+      expect([written, world.warned()]).to.deep.equal([[1, 2].map(hold => ({ free: 3 - hold, hold })), ['codec']])
     })
 
     it(`lets a ${call} keep a newer value behind a fallback, in an item that it changes in place`, async () => {
@@ -56,7 +56,7 @@ describe('the check of a write with a schema', () => {
       const schema = z
         .object({ free: z.number(), hold: z.number().optional() })
         .transform(({ free, hold = free }) => ({ free, hold: hold * 1000 }))
-      expect([await storedBy(call, schema, { free: 3 }, sell), world.warnings]).to.deep.equal([{ free: 2 }, []])
+      expect([await storedBy(call, schema, { free: 3 }, sell), world.warned()]).to.deep.equal([{ free: 2 }, ['codec']])
     })
 
     it(`does not take a converted tuple for a sorted list in a ${call}`, async () => {
@@ -89,7 +89,20 @@ describe('the check of a write with a schema', () => {
       const stored = [0, 5].map(free => ({ id: free, free, hold: free }))
       const Open = z.array(Show).transform(all => all.filter(({ free }) => free > 0))
       expect(await storedBy(call, Open, stored, all => all.map(sell))).to.deep.equal([sell(stored[1])])
-      expect(world.warnings.join()).to.include('does not know')
+      expect(world.warned()).to.deep.equal(['codec'])
+    })
+
+    it(`lets a ${call} keep the stored form of an item that moves to another list`, async () => {
+      const Board = z.object({ open: z.array(Show), full: z.array(Show) })
+      const show = { id: 1, free: 0, hold: 30 }
+      const move = ({ open }: Value) => ({ open: [], full: open })
+      expect(await storedBy(call, Board, { open: [show], full: [] }, move)).to.deep.equal({ open: [], full: [show] })
+    })
+
+    it(`lets a ${call} change a section of defaults that has a converted field`, async () => {
+      const schema = z.object({ show: z.object({ free: z.number().default(3), hold: hold.prefault(5) }).prefault({}) })
+      const written = await storedBy(call, schema, {}, ({ show }) => ({ show: sell(show) }))
+      expect(schema.parse(written)).to.deep.equal({ show: { free: 2, hold: 5000 } })
     })
 
     it(`lets a ${call} keep the default of another variant beside a converted field`, async () => {
@@ -111,6 +124,49 @@ describe('the check of a write with a schema', () => {
       expect([Object.keys(item).sort(), world.warnings]).to.deep.equal([['at', 'free', 'id'], []])
     })
 
+  it('removes a field that is also stored under a former name', async () => {
+    const names = z.object({ id: z.number(), url: z.string().optional(), hook: z.string().optional() })
+    const schema = z.array(names.transform(({ id, url, hook }) => ({ id, url: url ?? hook })))
+    const stored = [{ id: 1, url: 'new', hook: 'old' }]
+    const written = await storedBy('shared update', schema, stored, ([{ id }]) => [{ id }])
+    expect(written).to.deep.equal([{ id: 1 }])
+  })
+
+  it('stores only the time of a section whose fields have their own defaults', async () => {
+    const api = z.object({ version: z.string().default('2023-06-01'), timeoutMs: z.number().default(1000) })
+    await (await open(z.object({ api: api.prefault({}) }))).set({})
+    expect(await world.stored('/v')).to.deep.equal({ api: { version: '2023-06-01' } })
+  })
+
+  it('names an asynchronous schema as the cause', async () => {
+    await world.zk.create('/v', 1)
+    const read = world.zk
+      .withCodec(
+        withSchema(
+          json,
+          z.number().refine(async () => true),
+        ),
+      )
+      .get('/v')
+    expect((await rejectionOf(read)).message).to.include('asynchronous')
+  })
+
+  it('warns of renumbered copies only if they get unknown fields', async () => {
+    const Notes = z.array(z.object({ id: z.number(), text: z.string() }))
+    const notes = ['a', 'b', 'c'].map((text, id) => ({ id, text }))
+    const owned = notes.map(note => ({ ...note, owner: note.text }))
+    const renumber = (all: Value[]) => all.slice(1).map(({ text }, id) => ({ text, id }))
+    await storedBy('shared update', Notes, notes, renumber)
+    await storedBy('shared update', Notes, owned, all => all.slice(1).map(({ id, text }: Value) => ({ text, id })))
+    await storedBy('shared update', Notes, owned, all => all.map((note: Value) => ({ ...note, text: 'd' })))
+    await storedBy('shared update', Notes, owned, all =>
+      all.slice(1).map((note: Value, id: number) => Object.assign(note, { id })),
+    )
+    expect(world.warnings).to.deep.equal([])
+    for (const call of ['shared update', 'shared transact'] as const) await storedBy(call, Notes, owned, renumber)
+    expect(world.warnings.map(each => each.includes('renumbers'))).to.deep.equal([true, true])
+  })
+
   it('gives no item without an id the fields of one that the schema filters out', async () => {
     const Item = z.object({ name: z.string(), free: z.number(), tags: z.string().transform(all => all.split(',')) })
     const Open = z.array(Item).transform(all => all.filter(({ free }) => free > 0))
@@ -126,8 +182,9 @@ describe('the check of a write with a schema', () => {
       storedBy(call, schema, [{ free: 1, room: 'west', unknown: 1 }], all => all.map(sell))
     expect((await rejectionOf(sellAll('shared update', Renamed))).code).to.equal('INVALID_DATA')
     expect(await sellAll('shared update', Derived)).to.deep.equal([{ free: 0, room: 'west' }])
+    world.warnings.length = 0
     await sellAll('plain update', Renamed)
-    expect(world.warnings.join()).to.include('readers get another value')
+    expect(world.warned()[0]).to.equal('codec')
   })
 
   it('drops no unknown field of items with an id to swap their converted fields', async () => {
@@ -213,7 +270,7 @@ describe('the check of a write with a schema', () => {
     await storedBy('shared update', z.array(Show.extend({ tags })), [{ free: 1, hold: 1, tags: [] }], all =>
       all.map(sell),
     )
-    expect(world.warnings).to.deep.equal([])
+    expect(world.warned()).to.deep.equal(['codec', 'codec'])
   })
 
   it('shows another variant no stored field that the function has not made', async () => {
@@ -265,7 +322,7 @@ describe('the check of a write with a schema', () => {
     const schema = z.array(z.object({ free: z.number(), terms: z.object({ hold }) }))
     const stored = [1, 2].map(card => ({ free: 3, terms: { hold: 1, card } }))
     const written = await storedBy('plain update', schema, stored, all => all.reverse().map(sell))
-    expect([written, world.warnings]).to.deep.equal([stored.toReversed().map(sell), []])
+    expect([written, world.warned()]).to.deep.equal([stored.toReversed().map(sell), ['codec']])
   })
 
   it('stores a time beside a default object that cannot be stored', async () => {

@@ -70,9 +70,11 @@ describe('the stored form of a shared value', () => {
     ]
     expect(await updated(z.array(Show), [a, b], all => structuredClone(all).reverse())).to.deep.equal([b, a])
     const inPlace = await updated(z.array(Show), [a, b], ([, last]) => [Object.assign(last!, { free: 7 })])
-    expect([inPlace, world.warnings]).to.deep.equal([[{ ...b, free: 7 }], []])
+    const others = () => world.warned().filter(each => each !== 'codec')
+    expect([inPlace, others()]).to.deep.equal([[{ ...b, free: 7 }], []])
     expect(await updated(z.array(Show), [a], all => all.map(sell))).to.deep.equal([{ free: 0, hold: 1, hall: 'east' }])
-    expect(world.warnings.splice(0)).to.have.length(1)
+    expect(others()).to.have.length(1)
+    world.warnings.length = 0
     const copied = await updated(z.array(z.object({ free: z.number() })), [a, b], ([first, last]) => [
       sell(first),
       last,
@@ -132,7 +134,7 @@ describe('the stored form of a shared value', () => {
     expect([await world.stored('/m/a'), await world.stored('/m/b')]).to.deep.equal(
       [5, 30].map(hold => ({ free: 8, hold, price: 12 })),
     )
-    expect(world.warnings.splice(0).map(each => each.startsWith('set after get'))).to.deep.equal([true])
+    expect(world.warnings.splice(0).map(each => each.includes('Convert in a codec'))).to.deep.equal([true])
     await shows.set('a', { free: 1, hold: 5 })
     expect(world.warnings).to.deep.equal([])
     await shows.set('a', sell(shows.get('a')))
@@ -286,7 +288,7 @@ describe('update and transact with a schema', () => {
       for (const _ of [1, 2]) view.set('/v', (await view.get('/v'))!.map(sell))
       view.create('/copy', await view.get('/v'))
     })
-    expect([await world.stored('/copy'), world.warnings]).to.deep.equal([[{ ...b, free: 5 }], []])
+    expect([await world.stored('/copy'), world.warned()]).to.deep.equal([[{ ...b, free: 5 }], ['codec']])
   })
 
   it('write a changed field and drop unknown ones, with one warning each', async () => {
@@ -329,6 +331,6 @@ describe('update and transact with a schema', () => {
     await world.zk.create('/v', { free: 9, hold: 30, note: 'x' })
     await typed(Show).update('/v', show => ({ ...show!, note: undefined }))
     const { code } = await rejectionOf(typed(Show).update('/v', show => ({ ...show!, free: NaN })))
-    expect([code, world.warnings]).to.deep.equal(['INVALID_DATA', []])
+    expect([code, world.warned()]).to.deep.equal(['INVALID_DATA', ['codec']])
   })
 })

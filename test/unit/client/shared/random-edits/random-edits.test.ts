@@ -1,24 +1,50 @@
 import { expect } from 'chai'
 import { json, sharedValue, withSchema } from '../../../../../lib/index.js'
 import { openEnsemble } from '../../../../../lib/testing/index.js'
-import { trialsOf } from './trials.js'
+import { RECORDED, recordedOutcomes } from './recorded.js'
+import { type Kind, type Trial, trialsOf } from './trials.js'
 
 const { TEST_SEED = '1' } = process.env
 /** The search draws another seed, and has more time than the gate. */
-const SCHEMAS = TEST_SEED === '1' ? 30 : 600
+const SCHEMAS = TEST_SEED === '1' ? RECORDED.length : 600
 const SCHEMAS_PER_TEST = 5
 
-async function check(seeds: readonly number[]): Promise<void> {
-  for (const seed of seeds)
-    for (const { isAllowed, report } of await trialsOf({ json, sharedValue, withSchema, openEnsemble }, seed))
-      if (!isAllowed) expect.fail(report())
+/** @param rules each must hold for each trial */
+async function check(seeds: readonly number[], kind: Kind, rules: (trial: Trial) => Record<string, boolean>) {
+  for (const seed of seeds) {
+    const recorded = kind === 'any' ? recordedOutcomes(seed) : undefined
+    for (const [at, trial] of (await trialsOf({ json, sharedValue, withSchema, openEnsemble }, seed, kind)).entries()) {
+      const isNoWorse = recorded === undefined || ['right', recorded[at]].includes(trial.outcome)
+      for (const [rule, holds] of Object.entries({ [`as recorded: ${recorded?.[at]}`]: isNoWorse, ...rules(trial) }))
+        if (!holds) expect.fail(`not ${rule}\n${trial.report()}`)
+    }
+  }
+}
+
+function ofAnySchema({ isAllowed, warnings, converts, convertsStored }: Trial): Record<string, boolean> {
+  const count = warnings.split('Convert in a codec').length - 1
+  return { allowed: isAllowed, 'warned once': !convertsStored || count === 1, quiet: converts || count === 0 }
 }
 
 describe('random edits with an older schema', () => {
-  for (let first = Number(TEST_SEED); first < Number(TEST_SEED) + SCHEMAS; first += SCHEMAS_PER_TEST)
-    it(`are read as the function made them, and keep unseen fields, from seed ${first}`, () =>
-      check(Array.from({ length: SCHEMAS_PER_TEST }, (_, at) => first + at)))
+  for (let first = Number(TEST_SEED); first < Number(TEST_SEED) + SCHEMAS; first += SCHEMAS_PER_TEST) {
+    const seeds = Array.from({ length: SCHEMAS_PER_TEST }, (_, at) => first + at)
 
-  it('find sorted items although a derived field has the same values by chance', () => check([302, 1032]))
-  it('drop no unknown field to find a stored form for a new item', () => check([72]))
+    it(`are read as the function made them, and keep unseen fields, from seed ${first}`, () =>
+      check(seeds, 'any', ofAnySchema))
+
+    // A plain call drops the fields that its schema does not know, and says so.
+    it(`are right if the schema does not convert and items keep their id, from seed ${first}`, () =>
+      check(seeds, 'checking', ({ call, outcome, warnings }) => ({
+        right: outcome === 'right' || (outcome === 'dropped' && call.startsWith('plain')),
+        quiet: !warnings.includes('converts'),
+      })))
+
+    it(`are exact with a two-way codec, from seed ${first}`, () =>
+      check(seeds, 'two-way', ({ outcome, warnings }) => ({ exact: outcome === 'right', quiet: warnings === '' })))
+  }
+
+  it('find sorted items although a derived field has the same values by chance', () =>
+    check([302, 1032], 'any', ofAnySchema))
+  it('drop no unknown field to find a stored form for a new item', () => check([72], 'any', ofAnySchema))
 })

@@ -30,6 +30,14 @@ const FIELDS = {
   card: { older: undefined, newer: z.number().optional(), stored: draw => draw(1e6) },
 } satisfies Record<string, Field>
 
+/** For each converted field, its stored form. */
+const INVERSES: Record<string, (read: Value) => unknown> = {
+  hold: ms => ms / 1000,
+  wait: ms => ms / 1000,
+  port: String,
+  tags: all => [...all],
+}
+
 /** Each object has a `count`. */
 export interface ObjectShape {
   readonly fields: readonly (keyof typeof FIELDS)[]
@@ -54,17 +62,17 @@ export function randomShape(draw: Draw, depth = 0): Shape {
   return draw(3) === 0 ? object : { item: object, isSorted: draw(3) === 0 }
 }
 
-export function schemaOf(shape: Shape, version: 'older' | 'newer'): z.ZodType<Value, Value> {
+export function schemaOf(shape: Shape, version: 'older' | 'newer', isLoose = false): z.ZodType<Value, Value> {
   if ('item' in shape) {
-    const list = z.array(schemaOf(shape.item, version))
+    const list = z.array(schemaOf(shape.item, version, isLoose))
     return shape.isSorted ? list.transform(all => all.toSorted((a, b) => b.count - a.count)) : list
   }
   const fields = shape.fields.map(name => [name, (FIELDS[name] as Field)[version] ?? FIELDS[name].older])
-  const object = z.object({
+  const object = (isLoose ? z.looseObject : z.object)({
     count: z.number(),
     ...Object.fromEntries(fields.filter(([, schema]) => schema)),
     [shape.key]: z.number(),
-    ...(shape.inner && { inner: schemaOf(shape.inner, version) }),
+    ...(shape.inner && { inner: schemaOf(shape.inner, version, isLoose) }),
   })
   const variant = (plan: string, users: number) =>
     object.extend({ plan: z.literal(plan), users: z.number().default(users) })
@@ -103,5 +111,29 @@ export function asRead(shape: Shape, value: Value): Value {
 export function converts(shape: Shape | undefined): boolean {
   if (shape === undefined) return false
   if ('item' in shape) return converts(shape.item)
-  return shape.fields.some(name => ['hold', 'wait', 'port', 'tags'].includes(name)) || converts(shape.inner)
+  return shape.fields.some(name => name in INVERSES) || converts(shape.inner)
+}
+
+/** The shape without conversions, and with an `id` in each item. */
+export function checkingShape(shape: Shape): Shape {
+  if ('item' in shape) return { ...shape, item: checkingShape(shape.item) as ObjectShape }
+  const fields = shape.fields.filter(name => !(name in INVERSES))
+  return { ...shape, fields, key: 'id', ...(shape.inner && { inner: checkingShape(shape.inner) }) }
+}
+
+/** The shape without its fallback, which has no inverse. */
+export function twoWayShape(shape: Shape): Shape {
+  if ('item' in shape) return { ...shape, item: twoWayShape(shape.item) as ObjectShape }
+  const fields = shape.fields.filter(name => name !== 'state')
+  return { ...shape, fields, ...(shape.inner && { inner: twoWayShape(shape.inner) }) }
+}
+
+/** It converts as the older schema does, and passes unknown fields. */
+export function twoWayCodec(shape: Shape) {
+  const schema = schemaOf(shape, 'older', true)
+  return {
+    name: 'two-way',
+    encode: (value: Value) => Buffer.from(JSON.stringify(value, (name, part) => INVERSES[name]?.(part) ?? part)),
+    decode: (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString())),
+  }
 }

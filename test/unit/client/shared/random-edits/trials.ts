@@ -7,7 +7,19 @@ import { inspect, isDeepStrictEqual } from 'node:util'
 import type * as Main from '../../../../../lib/index.js'
 import type * as Testing from '../../../../../lib/testing/index.js'
 import { randomEdit, STYLES } from './edits.js'
-import { asRead, type Draw, randomShape, randomStored, schemaOf, type Value } from './schemas.js'
+import {
+  asRead,
+  checkingShape,
+  converts,
+  type Draw,
+  randomShape,
+  randomStored,
+  type Shape,
+  schemaOf,
+  twoWayCodec,
+  twoWayShape,
+  type Value,
+} from './schemas.js'
 
 export type Library = Pick<typeof Main, 'json' | 'sharedValue' | 'withSchema'> & Pick<typeof Testing, 'openEnsemble'>
 export const CALLS = ['shared update', 'shared transact', 'plain update', 'plain transact'] as const
@@ -20,17 +32,25 @@ export interface Trial {
   /** The function has changed an item without an `id`. */
   readonly lacksId: boolean
   readonly isAllowed: boolean
+  readonly warnings: string
+  /** Whether the schema converts, and whether it does so with a field that is stored. */
+  readonly converts: boolean
+  readonly convertsStored: boolean
   readonly report: () => string
 }
 
+/** `checking` has no conversion, and an `id` in each item. With `two-way`, a codec converts. */
+export type Kind = 'any' | 'checking' | 'two-way'
+const SHAPES = { any: (shape: Shape) => shape, checking: checkingShape, 'two-way': twoWayShape }
+
 /** Sixteen trials share a schema: one for each call and style. Each has its own value and edit. */
-export async function trialsOf(library: Library, seed: number): Promise<Trial[]> {
+export async function trialsOf(library: Library, seed: number, kind: Kind = 'any'): Promise<Trial[]> {
   let draws = 0
   const draw: Draw = bound => createHash('sha256').update(`${seed} ${draws++}`).digest().readUInt32BE() % bound
-  const shape = randomShape(draw)
+  const shape = SHAPES[kind](randomShape(draw))
   const [older, newer] = [schemaOf(shape, 'older'), schemaOf(shape, 'newer')]
   const trials: Trial[] = []
-  await using writer = await openWriter(library, older)
+  await using writer = await openWriter(library, kind === 'two-way' ? { codec: twoWayCodec(shape) } : { schema: older })
   for (const call of CALLS)
     for (const [style, apply] of Object.entries(STYLES)) {
       const stored = JSON.parse(JSON.stringify(randomStored(shape, draw)))
@@ -60,6 +80,9 @@ export async function trialsOf(library: Library, seed: number): Promise<Trial[]>
         outcome,
         lacksId: edit.lacksId,
         isAllowed,
+        warnings,
+        converts: converts(shape),
+        convertsStored: /"(hold|wait|port|tags)"/.test(JSON.stringify(stored)),
         report: () => inspect(facts, { depth: null, breakLength: 120 }),
       })
     }
@@ -85,7 +108,7 @@ function keepsConverted(expected: Value, read: Value, stored: Value): boolean {
 
 async function openWriter(
   { json, openEnsemble, sharedValue, withSchema }: Library,
-  schema: ReturnType<typeof schemaOf>,
+  options: { readonly schema: ReturnType<typeof schemaOf> } | { readonly codec: Main.Codec<Value> },
 ) {
   const lines: string[] = []
   const ignore = () => undefined
@@ -93,10 +116,10 @@ async function openWriter(
   const ensemble = await openEnsemble(1, { logger: () => logger })
   let zk = await ensemble.client(1, { codec: json })
   const send = async (call: Call, change: (value: Value) => Value) => {
-    const typed = zk.withCodec(withSchema(json, schema))
+    const typed = zk.withCodec<Value>('codec' in options ? options.codec : withSchema(json, options.schema))
     if (call === 'plain update') return typed.update('/v', change)
     if (call === 'plain transact') return typed.transact(async view => view.set('/v', change(await view.get('/v'))))
-    await using shared = await sharedValue(zk, '/v', { schema })
+    await using shared = await sharedValue<Value>(zk, '/v', options as Main.SharedOptions)
     if (call === 'shared update') return await shared.update(change)
     return await zk.transact(async view => shared.in(view).set(change(await shared.in(view).get())))
   }

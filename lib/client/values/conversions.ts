@@ -1,0 +1,100 @@
+/**
+ * Finds out whether a schema converts, renames or filters a stored value, by giving it changed copies of that value.
+ * Defaults, fallbacks, dates, trimming, sorting, and derived or stripped fields do not count.
+ * The result only decides about a warning. No write depends on it.
+ */
+import { type Codec, tryDecode } from './codec.js'
+import {
+  type Difference,
+  describe,
+  differences,
+  fieldsOf,
+  hasToJson,
+  type Part,
+  type Path,
+  partAt,
+  shapeOf,
+  withoutParts,
+  withParts,
+} from './differences.js'
+import { inOrderOf, normalized } from './item-order.js'
+import { isFilteredItem, outputOf } from './read-back.js'
+import { withoutSchema } from './schema.js'
+
+/** The path of a part that shows the conversion, or undefined. It costs up to five reads of the value. */
+export function convertedPart(codec: Codec<unknown>, stored: unknown): Path | undefined {
+  try {
+    return findConverted(codec, stored)
+  } catch {
+    // The value is too deep, or its codec refuses a copy. The write has its own checks, and reports that.
+    return undefined
+  }
+}
+
+function findConverted(codec: Codec<unknown>, stored: unknown): Path | undefined {
+  const plain = withoutSchema(codec)
+  const copy = () => plain.decode(plain.encode(stored))
+  const output = outputOf(codec, stored)
+  if (output === undefined) return undefined
+  const ordered = inOrderOf(stored, output)
+  const unseen = unseenIn(stored, ordered)
+  const fields = unseen.map(({ path }) => path.slice(0, path.findLastIndex(key => typeof key === 'string') + 1))
+  // The test below misses a list whose default is as empty as the filtered list.
+  const emptied = emptiedLists(unseen, ordered)[0]
+  if (emptied !== undefined || fields.some(({ length }) => length === 0)) return emptied ?? []
+
+  // The output does not depend on a stripped field, a derived one, or one that has a fallback.
+  const without = tryDecode(codec, plain.encode(withoutParts(copy(), fields)), '')
+  if (without.invalid) return without.invalid.issues?.[0]?.path ?? []
+  // A filter of a record lets an entry pass that has the value of a kept one. A stripped field stays out.
+  const entries = withKeptValues(unseen, stored, ordered)
+  const passed = entries.length > 0 ? outputOf(codec, withParts(copy(), entries)) : undefined
+  // A converted default is in no stored field. It shows when the output is read as input.
+  const twice = outputOf(codec, output)
+  // This read is the last, so that it has each change of a field that follows the clock.
+  const varying = new Set(changesFrom(output, outputOf(codec, stored)).map(shapeOf))
+  const changeIn = (other: unknown) => changesFrom(output, other).find(at => !varying.has(shapeOf(at)))
+  return changeIn(without.value) ?? changeIn(twice) ?? changeIn(passed)?.slice(0, -1)
+}
+
+/** The stored parts that the output lacks. Another item may have the part, because a list may be sorted. */
+function unseenIn(stored: unknown, output: unknown): Difference[] {
+  const changed = differences(stored, output)
+  const seen = new Set(changed.flatMap(({ path, read }) => formsOf(path, read, hasToJson(read))))
+  const isDefault = (part: Difference) => part.given === null && !isFilteredItem(part)
+  return changed.filter(each => !isDefault(each) && !formsOf(each.path, each.given, true).some(form => seen.has(form)))
+}
+
+/** Two values of a field have a form in common if they differ only by trimming, by case, or as a date and its text. */
+function formsOf(path: Path, value: unknown, mayBeDate: boolean): string[] {
+  const json: unknown = hasToJson(value) ? (value as Date).toJSON() : value
+  const time = mayBeDate && ['string', 'number'].includes(typeof json) ? new Date(json as string).getTime() : Number.NaN
+  const text = describe(typeof json === 'string' ? normalized(json) : json).text
+  return [text, ...(Number.isNaN(time) ? [] : [`time ${time}`])].map(form => shapeOf(path) + form)
+}
+
+function emptiedLists(unseen: readonly Difference[], output: unknown): Path[] {
+  const lists = unseen
+    .filter(part => isFilteredItem(part) && part.path.at(-1) === 0)
+    .map(({ path }) => path.slice(0, -1))
+  return lists.filter(path => (partAt(output, path) as unknown[]).every(item => item === undefined))
+}
+
+/** Each field that the output lacks, with the stored value of a field beside it that the output has. */
+function withKeptValues(unseen: readonly Difference[], stored: unknown, output: unknown): Part[] {
+  const keptIn = new Map<unknown, unknown>()
+  return unseen.flatMap(({ path, read }) => {
+    if (read !== undefined || typeof path.at(-1) !== 'string') return []
+    const [parent, seen] = [stored, output].map(value => partAt(value, path.slice(0, -1)))
+    if (!keptIn.has(parent))
+      keptIn.set(parent, fieldsOf(parent)?.find(([key]) => partAt(seen, [key]) !== undefined)?.[1])
+    return [{ path, given: keptIn.get(parent) }]
+  })
+}
+
+/** The paths at which two outputs differ. A refused value has none. */
+function changesFrom(output: unknown, other: unknown): Path[] {
+  if (other === undefined) return []
+  const ordered = inOrderOf(output, other)
+  return [...differences(output, ordered), ...differences(ordered, output)].map(({ path }) => path)
+}

@@ -1,0 +1,226 @@
+import { type } from 'arktype'
+import { expect } from 'chai'
+import * as v from 'valibot'
+import * as z from 'zod'
+import { json, type StandardSchema, sharedMap, sharedValue, withSchema } from '../../../../lib/index.js'
+import { onePeer } from './one-peer.js'
+import type { Value } from './random-edits/schemas.js'
+
+type Example = readonly [schema: StandardSchema<Value>, stored: unknown]
+
+const ms = z.number().transform(seconds => seconds * 1000)
+const DAY = '2027-01-03'
+const Show = z.object({ free: z.number() })
+const isOpen = ({ free }: Value) => free > 0
+const shows = [{ free: 0 }, { free: 2 }]
+const Room = z.object({ room: z.string().default('east') }).transform(({ room }) => ({ hall: room }))
+let reads = 0
+
+const CONVERTING: Record<string, Example> = {
+  units: [ms, 30],
+  'a number in a text': [z.string().transform(Number), '80'],
+  'a coerced number': [z.coerce.number(), '80'],
+  'a clamped number': [z.number().transform(n => Math.min(n, 5)), 9],
+  'seconds as a date': [z.number().transform(seconds => new Date(seconds * 1000)), 30],
+  'a set': [z.array(z.string()).transform(all => new Set(all)), ['a']],
+  'a converted default': [z.object({ hold: ms.prefault(5) }), {}],
+  'a negation': [
+    z.array(z.object({ id: z.number(), on: z.boolean().transform(on => !on) })),
+    [true, false].map((on, id) => ({ id, on })),
+  ],
+  'a renamed field': [Room, { room: 'west' }],
+  'a former name': [
+    z
+      .object({ url: z.string().optional(), hook: z.string().optional() })
+      .transform(({ url, hook }) => ({ url: url ?? hook })),
+    { hook: 'a' },
+  ],
+  'a filter': [z.array(Show).transform(all => all.filter(isOpen)), shows],
+  'a filter that leaves the default': [
+    z
+      .array(Show)
+      .transform(all => all.filter(isOpen))
+      .default([]),
+    [{ free: 0 }],
+  ],
+  'a filter of nulls': [z.array(z.number().nullable()).transform(all => all.filter(Boolean)), [1, null]],
+  'a filter of duplicates': [z.array(z.number()).transform(all => [...new Set(all)]), [1, 1]],
+  'a filter of a record': [
+    z
+      .record(z.string(), Show)
+      .transform(all => Object.fromEntries(Object.entries(all).filter(([, show]) => isOpen(show)))),
+    { ...shows },
+  ],
+  'a conversion in a sorted list': [z.array(ms).transform(all => all.toSorted()), [2, 1]],
+}
+
+const CHECKING: Record<string, Example> = {
+  'a check': [z.number().positive(), 30],
+  defaults: [
+    z.object({ hall: z.string().default('east'), terms: z.object({ n: z.number().default(1) }).prefault({}) }),
+    {},
+  ],
+  'a random default beside a stripped field': [z.object({ id: z.number().default(() => reads++) }), { card: 7 }],
+  'a default for null': [
+    z.object({
+      n: z
+        .number()
+        .nullable()
+        .transform(n => n ?? 5),
+    }),
+    { n: null },
+  ],
+  'a fallback': [z.object({ is: z.literal('new').catch('new') }), { is: 'paid' }],
+  dates: [z.array(z.coerce.date()), [DAY, `${DAY}T01:00:00+01:00`, 1.8e12]],
+  'sorted dates': [z.array(z.coerce.date()).transform(all => all.toSorted((a, b) => +a - +b)), [DAY, 5]],
+  trimming: [z.array(z.string().trim().toLowerCase()), [' A ']],
+  sorting: [z.array(Show).transform(all => all.toSorted((a, b) => b.free - a.free)), shows],
+  'sorting by an inner field': [
+    z.array(z.object({ show: Show })).transform(all => all.toSorted((a, b) => b.show.free - a.show.free)),
+    shows.map(show => ({ show: { ...show, card: 7 } })),
+  ],
+  'a derived field': [Show.transform(show => ({ ...show, isOpen: isOpen(show) })), { free: 1, card: 7 }],
+  'a derived field of a strict object': [
+    Show.strict().transform(show => ({ ...show, isOpen: isOpen(show) })),
+    { free: 1 },
+  ],
+  'an outdated derived field': [Show.transform(show => ({ ...show, isOpen: isOpen(show) })), { free: 0, isOpen: true }],
+  'an outdated derived list': [
+    z.object({ all: z.array(Show) }).transform(({ all }) => ({ all, open: all.filter(isOpen) })),
+    { all: shows, open: shows },
+  ],
+  'a field that differs at each read': [Show.transform(show => ({ ...show, age: reads++ })), { free: 1 }],
+  'stripped fields': [z.array(Show), [{ free: 1, card: 7, constructor: [1] }]],
+}
+
+describe('the warning of a schema that converts', () => {
+  const world = onePeer()
+  const count = () => world.warned().filter(each => each === 'codec').length
+  const step = (value: Value) => ({ ...value, runs: value.runs + 1 })
+  /** Each returns a function that makes one call. */
+  const calls = {
+    'shared update': async schema => {
+      const shared = await sharedValue(world.zk, '/v', { schema })
+      return () => shared.update(step)
+    },
+    'shared transact': async schema => {
+      const shared = await sharedValue(world.zk, '/v', { schema })
+      return () => world.zk.transact(async view => shared.in(view).set(step(await shared.in(view).get())))
+    },
+    'plain update': async schema => () => world.zk.withCodec(withSchema(json, schema)).update('/v', step),
+    'plain transact': async schema => () =>
+      world.zk.withCodec(withSchema(json, schema)).transact(async view => view.set('/v', step(await view.get('/v')))),
+  } satisfies Record<string, (schema: StandardSchema<Value>) => Promise<() => Promise<unknown>>>
+  async function warningsOf(call: keyof typeof calls, [schema, stored]: Example): Promise<number> {
+    world.zk = await world.ensemble.client(1, { codec: json })
+    world.warnings.length = 0
+    const send = await calls[call](schema)
+    await world.zk.set('/v', stored, { upsert: true })
+    for (const _ of [1, 2, 3]) await send()
+    return count()
+  }
+  const nested = ([schema, stored]: Example): Example => [
+    z.object({ runs: z.number(), all: z.array(z.object({ part: schema as z.ZodType })) }),
+    { runs: 0, all: [{ part: stored }] },
+  ]
+
+  for (const call of Object.keys(calls) as (keyof typeof calls)[]) {
+    it(`is given once by a ${call}, at any depth`, async () => {
+      for (const [name, example] of Object.entries(CONVERTING))
+        expect(await warningsOf(call, nested(example)), name).to.equal(1)
+    })
+
+    it(`is not given by a ${call} whose schema checks and fills in`, async () => {
+      // The reads of a strict object refuse the derived field that a plain call would store.
+      for (const [name, example] of Object.entries(CHECKING))
+        if (!(name.includes('strict') && call.startsWith('plain')))
+          expect(await warningsOf(call, nested(example)), name).to.equal(0)
+    })
+  }
+
+  it('does not depend on the library of the schema', async () => {
+    const stored = { runs: 0, hold: 3 }
+    const valibot = v.object({
+      runs: v.number(),
+      hold: v.pipe(
+        v.number(),
+        v.transform(n => n * 1000),
+      ),
+    })
+    const arktype = type({ runs: 'number', hold: type('number').pipe(n => n * 1000) })
+    for (const schema of [valibot, arktype]) expect(await warningsOf('shared update', [schema, stored])).to.equal(1)
+  })
+
+  it('is given for each schema of a client, and once for a schema that each call makes anew', async () => {
+    await world.zk.create('/v', { runs: 0, hold: 3, wait: 4 })
+    for (const name of ['hold', 'hold', 'wait'])
+      await (await calls['plain update'](z.looseObject({ runs: z.number(), [name]: ms })))()
+    expect(count()).to.equal(2)
+  })
+
+  it('is not given by a transaction that only reads', async () => {
+    await world.zk.create('/v', 3)
+    const shared = await sharedValue(world.zk, '/v', { schema: ms })
+    await world.zk.transact(view => shared.in(view).get())
+    await world.zk.withCodec(withSchema(json, ms)).transact(view => view.get('/v'))
+    expect(world.warnings).to.deep.equal([])
+  })
+
+  it('is given for the first converted item, and not for a stripped field that the function adds', async () => {
+    await world.zk.create('/v', [])
+    const typed = world.zk.withCodec<Value>(withSchema(json, z.array(z.object({ hold: ms.optional() }))))
+    await typed.update('/v', () => [{ card: 7 }])
+    expect([count(), world.warnings.length]).to.deep.equal([0, 1])
+    await typed.update('/v', () => [{ hold: 7 }])
+    expect(count()).to.equal(1)
+  })
+
+  describe('after many updates', () => {
+    let parses = 0
+    const Entry = z.object({
+      runs: z.number().refine(() => ++parses),
+      hall: z
+        .string()
+        .transform(hall => (hall === 'W' ? 'west' : hall.trim()))
+        .default('east'),
+      shows: z
+        .array(Show)
+        .transform(all => all.filter(isOpen))
+        .optional(),
+    })
+    async function updateOf() {
+      const map = await sharedMap(world.zk, '/m', { schema: Entry })
+      return async (stored: object, times = 1) => {
+        await world.zk.set('/m/a', { runs: 0, ...stored }, { upsert: true, parents: true })
+        const before = parses
+        await Promise.all(Array.from({ length: times }, () => map.update('a', step)))
+        return parses - before
+      }
+    }
+
+    it('reads the value no more often, and still finds a field that differs in a new way', async () => {
+      const update = await updateOf()
+      const first = await update({})
+      await update({}, 8)
+      expect(await update({})).to.be.below(first - 2)
+      await update({ hall: 'W' })
+      expect(count()).to.equal(1)
+    })
+
+    it('finds a conversion of only some values within 256 updates', async () => {
+      const update = await updateOf()
+      await update({ hall: ' west' }, 8)
+      await update({ hall: 'W' }, 256)
+      expect(count()).to.equal(1)
+    })
+
+    it('stops testing for new keys, and still finds a filter at once', async () => {
+      const update = await updateOf()
+      const first = await update({ key: 1 })
+      for (let at = 0; at < 64; at++) await update({ [`key${at}`]: 1 })
+      expect(await update({ last: 1 })).to.be.below(first - 2)
+      await update({ shows })
+      expect(count()).to.equal(1)
+    })
+  })
+})
