@@ -18,6 +18,7 @@ const RELEASES = {
   '0.6': '9cf9bc8c',
   '0.7': '5444456a',
   '0.8': '1dda78e2',
+  '0.9': '629c1598',
 }
 
 /** Differences that no working program notices. */

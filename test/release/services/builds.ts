@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { root } from '../../support/built.js'
-import { BUNDLE, RELEASE_0_6, RELEASE_0_7, RELEASE_0_8, unpack } from '../upgrade/releases.js'
+import { BUNDLE, RELEASE_0_6, RELEASE_0_7, RELEASE_0_8, RELEASE_0_9, unpack } from '../upgrade/releases.js'
 
 export type Build = typeof import('../../../lib/index.js') &
   typeof import('../../../lib/recipes/index.js') &
@@ -15,6 +15,7 @@ export const RELEASES = new Map([
   ['0.6', RELEASE_0_6],
   ['0.7', RELEASE_0_7],
   ['0.8', RELEASE_0_8],
+  ['0.9', RELEASE_0_9],
 ])
 
 /** @param name `present`, a release or a commit */

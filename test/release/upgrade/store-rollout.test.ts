@@ -11,7 +11,16 @@ import { builtFile, root } from '../../support/built.js'
 import { vivarium } from '../../support/command-line.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
-import { buildPackage, hasCommit, RELEASE_0_4, RELEASE_0_5, RELEASE_0_6, RELEASE_0_7, RELEASE_0_8 } from './releases.js'
+import {
+  buildPackage,
+  hasCommit,
+  RELEASE_0_4,
+  RELEASE_0_5,
+  RELEASE_0_6,
+  RELEASE_0_7,
+  RELEASE_0_8,
+  RELEASE_0_9,
+} from './releases.js'
 
 /** It imports the package in whose folder it runs. */
 const SERVICE = `
@@ -38,7 +47,7 @@ await untilShutdown(zk, async signal => {
 })`
 const WROTE = /^wrote (\S+) (\d+) (\d+) (\d+)$/
 
-for (const commit of [RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
+for (const commit of [RELEASE_0_9, RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
   describe(`processes with a store, from ${commit} and back`, function () {
     this.timeout(300_000)
     const old = join(testFolder(), commit)
