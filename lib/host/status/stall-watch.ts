@@ -32,6 +32,7 @@ export interface StallWatchDependencies {
   }
   /** It watches the application beside a peer in a thread, and leaves a frozen process to that peer. */
   readonly besidePeer?: boolean
+  readonly isAlone?: () => boolean
 }
 
 interface Detected extends Stall {
@@ -112,7 +113,7 @@ export class StallWatch {
     const recent = this.#recentAt(this.#dependencies.clock.now())
     return stallCodes.flatMap(code => {
       const ms = longestOf(recent.filter(each => each.code === code))
-      return ms === 0 ? [] : warningCause(code, this.#advice(code, ms))
+      return ms === 0 ? [] : warningCause(code, this.#message(ms))
     })
   }
 
@@ -161,25 +162,23 @@ export class StallWatch {
     const warned = this.#warned.get(code)
     if (warned !== undefined && now - warned.at < WARN_EVERY_MS && ms < 2 * warned.ms) return
     this.#warned.set(code, { at: now, ms })
-    this.#dependencies.logger.warn(this.#advice(code, Math.round(ms)), causeFields(code))
+    this.#dependencies.logger.warn(this.#message(Math.round(ms)), causeFields(code))
   }
 
-  #advice(code: StallCode, ms: number): string {
+  /** The cause's next step has the remedy. */
+  #message(ms: number): string {
     if (this.#dependencies.besidePeer)
       return (
         `the application blocked its event loop for ${ms} ms. The peer runs on in its thread, but a block as long as ` +
-        "sessionTimeoutMs ends the application's sessions and leases. Move long work to a worker thread or split it"
+        "sessionTimeoutMs ends the application's sessions and leases"
       )
+    const stalled = `this process stalled for ${ms} ms, with its event loop blocked or suspended`
+    if (this.#dependencies.isAlone?.()) return stalled
     const { tickMs, syncLimitTicks, probeTimeoutMs } = this.#dependencies.protocol
     const asLeader = probeTimeoutMs === 0 ? '' : `, and after about ${probeTimeoutMs} ms if it leads`
-    const remedy =
-      code === 'process-frozen'
-        ? 'Look for CPU limits and swapping'
-        : 'Open the peer with thread: true, move long work to a worker thread or split it'
     return (
-      `this process stalled for ${ms} ms, with its event loop blocked or suspended. ` +
-      `After ${syncLimitTicks * tickMs} ms the other members continue without it${asLeader}. ` +
-      `${remedy}, or raise tickMs on all members`
+      `${stalled}. After ${syncLimitTicks * tickMs} ms (syncLimitTicks × tickMs) the other members continue ` +
+      `without it${asLeader}`
     )
   }
 }

@@ -45,7 +45,7 @@ for (;;) {
   process.send!({
     serving,
     stalledMs: stalls.longestMs,
-    reasons: peer.health().reasons,
+    reasons: peer.health().causes.map(({ message, next }) => `${message}. ${next}`),
     value: value!,
   } satisfies Report)
 }

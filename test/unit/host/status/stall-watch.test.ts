@@ -7,6 +7,7 @@ import { VirtualClock } from '../../../support/virtual-clock.js'
 describe('stall watch', () => {
   let clock: VirtualClock
   let untaken: Stall | undefined
+  let isAlone: boolean
   let warnings: string[]
   let watch: StallWatch
   let busyMs = 0
@@ -15,6 +16,7 @@ describe('stall watch', () => {
     clock.advanceSync(1000)
     untaken = undefined
     warnings = []
+    isAlone = false
     const takeStall = (): Stall | undefined => {
       const stall = untaken
       untaken = undefined
@@ -22,9 +24,10 @@ describe('stall watch', () => {
     }
     watch = new StallWatch({
       clock: { now: () => clock.now(), wall: () => clock.wall(), takeStall },
-      logger: { ...silentLogger, warn: message => void warnings.push(message) },
+      logger: { ...silentLogger, warn: (message, fields) => void warnings.push(`${message}. ${fields?.next}`) },
       sampler: { loopBusyMs: () => busyMs },
       protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
+      isAlone: () => isAlone,
     })
   })
   const pauseFor = (ms: number): void => {
@@ -84,7 +87,10 @@ describe('stall watch', () => {
     take()
     const last = { ms: 700, at: clock.wall() }
     expect(watch.times).to.deep.equal({ longestMs: 3000, last })
-    expect(watch.causes[0]?.message).to.match(/stalled for 3000 ms.*10000 ms.*worker thread.*tickMs/)
+    expect(watch.causes[0]?.message).to.match(/stalled for 3000 ms.*10000 ms.*tickMs.*other members/)
+    expect(watch.causes[0]?.next).to.include('worker thread')
+    isAlone = true
+    expect(watch.causes[0]?.message).to.match(/stalled for 3000 ms.*suspended$/)
     clock.advanceSync(40_000)
     expect(watch.times).to.deep.equal({ longestMs: 700, last })
     clock.advanceSync(30_000)
