@@ -1,4 +1,4 @@
-/** Compiles the programs of Shared state as strict TypeScript against the built package, and runs them. */
+/** Compiles the programs of Shared state and Codecs as strict TypeScript against the built package, and runs them. */
 import { execFile } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,8 @@ import { textOf } from '../page-list.js'
 
 const run = promisify(execFile)
 const PROGRAM = /```ts\n(.*?)```\n(?:\n```text\n(.*?)```)?/gs
-const programs = [...textOf('docs/guide/shared-state.md').matchAll(PROGRAM)].map(([, text, output]) => ({
+const pages = textOf('docs/guide/shared-state.md') + textOf('docs/guide/codecs.md')
+const programs = [...pages.matchAll(PROGRAM)].map(([, text, output]) => ({
   text,
   output,
 }))
@@ -38,7 +39,7 @@ describe('docs/guide/shared-state.md', function () {
   })
 
   it('needs no cast, and prints what it shows', async () => {
-    expect(programs).to.have.length(5)
+    expect(programs).to.have.length(7)
     for (const [at, { text, output }] of programs.entries()) {
       expect(text).not.to.match(/(?<!\*) as |\bany\b|[\w)\]]!/)
       if (output === undefined) continue
