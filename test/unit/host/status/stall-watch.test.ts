@@ -24,7 +24,7 @@ describe('stall watch', () => {
     }
     watch = new StallWatch({
       clock: { now: () => clock.now(), wall: () => clock.wall(), takeStall },
-      logger: { ...silentLogger, warn: (message, fields) => void warnings.push(`${message}. ${fields?.next}`) },
+      logger: { ...silentLogger, warn: (...line) => void warnings.push(JSON.stringify(line)) },
       sampler: { loopBusyMs: () => busyMs },
       protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
       isAlone: () => isAlone,
