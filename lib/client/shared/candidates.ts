@@ -15,7 +15,9 @@ import {
   describe,
   differences,
   isSameJson,
+  nameOfPart,
   type Part,
+  type Path,
   partAt,
   withoutParts,
 } from '../values/differences.js'
@@ -31,7 +33,7 @@ import {
   withRenamed,
 } from '../values/read-back.js'
 import { withoutSchema } from '../values/schema.js'
-import { type Former, givenParts, MATCHINGS, StoredForm } from './stored-form.js'
+import { droppedOf, type Former, givenParts, MATCHINGS, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
 export interface Encoded extends EncodingFacts {
@@ -44,9 +46,8 @@ interface Format {
   withDefaults(path: string, encoded: Encoded, parts: readonly Part[]): Encoded | undefined
 }
 
-type Merge = Pick<StoredForm, 'value' | 'removed' | 'otherNames' | 'hasDropped'> & {
-  readonly mayBeRenumbered?: boolean
-}
+type Merge = Pick<StoredForm, 'value' | 'removed' | 'otherNames' | 'dropped'> &
+  Partial<Pick<StoredForm, 'leftOut' | 'mayBeRenumbered'>>
 
 interface Candidate extends ReadBack {
   readonly form?: Merge | undefined
@@ -95,8 +96,8 @@ export class Candidates {
         const merged = yield* this.#variants(former, form, matching !== 'id')
         mayImprove = misread.add(merged) && form.hasNewParts
       }
-    const hasDropped = unseenParts(stored, former.before.value, at => misread.has(at)).length > 0
-    yield* this.#variants(former, { value: made, removed: [], otherNames: [], hasDropped }, true)
+    const dropped = droppedOf(unseenParts(stored, former.before.value, at => misread.has(at)))
+    yield* this.#variants(former, { value: made, removed: [], otherNames: [], dropped }, true)
   }
 
   /** A merge as it is, and then adapted. Returns the first of them. */
@@ -105,7 +106,7 @@ export class Candidates {
     // A value that is too large must not become smaller by losing its unknown fields.
     if (merged.invalid && !isLate && !hasCode(merged.invalid, 'INVALID_DATA')) throw merged.invalid
     const completed = (each: Candidate): Candidate =>
-      each.derived?.length && form.hasDropped ? withRenamed(each, this.#codec, former.stored) : each
+      each.derived?.length && form.dropped ? withRenamed(each, this.#codec, former.stored) : each
     yield completed(merged)
     if (!merged.invalid) yield completed(this.#check(() => this.#adapted(former, merged), form))
     return merged
@@ -115,19 +116,24 @@ export class Candidates {
     const made = this.#made
     try {
       const encoded = encode()
-      const checked = { ...readBack(this.#codec, this.#path, made, encoded.bytes, encoded), form }
-      if (!form?.removed.length) return checked
-      const read = inOrderOf(made, encoded.value)
-      const unmerged = inOrderOf(
-        made,
-        outputOf(this.#codec, withoutParts(withoutSchema(this.#codec).decode(encoded.bytes), form.otherNames)),
-      )
-      const revived = form.removed.filter(at => differences(partAt(read, at), partAt(unmerged, at)).length > 0)
-      return revived[0] ? { ...checked, misread: [...checked.misread, ...revived], isWritable: false } : checked
+      const back = readBack(this.#codec, this.#path, made, encoded.bytes, encoded)
+      // The field of a default object may have another default of its own, and then looks derived.
+      const lost = back.derived?.filter(at => form?.leftOut?.has(nameOfPart(at))) ?? []
+      const wrong = [...lost, ...(form?.removed.length ? this.#revivedIn(encoded, form) : [])]
+      return { ...back, form, ...(wrong[0] && { misread: [...back.misread, ...wrong], isWritable: false }) }
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       return refused(error)
     }
+  }
+
+  /** The removed fields that readers get from a stored field with another name. */
+  #revivedIn({ bytes, value }: Encoded, { removed, otherNames }: Merge): Path[] {
+    const output = outputOf(this.#codec, withoutParts(withoutSchema(this.#codec).decode(bytes), otherNames))
+    const [read, unmerged] = [value, output].map(each => inOrderOf(this.#made, each))
+    // If the schema requires one of those names, a field that was stored under its own has got its default.
+    const paths = removed.filter(({ wasStored }) => output !== undefined || !wasStored).map(({ path }) => path)
+    return paths.filter(at => differences(partAt(read, at), partAt(unmerged, at)).length > 0)
   }
 
   /** Another variant of a union has other fields, and other defaults. A stored field may also be a derived one. */

@@ -19,11 +19,12 @@ export const MISREAD =
   'an update or transaction has stored a field that the schema converts or drops, so readers get another value than ' +
   'its function has made'
 
-/** A bound is needed for the keys of a record, and for a program that makes its schema anew for each call. */
-const EARLY_TESTS_MAX = 64
 const TESTS_AT_FIRST = 3
-const TEST_EVERY = 256
-const WARNINGS_MAX = 16
+/** The keys of a record are new without end, and so are the schemas of a program that makes one for each call. */
+const EARLY_TESTS_MAX = { ofSchema: 12, inAll: 256 }
+/** A prime, so that schemas which take turns are all tested. */
+const TEST_EVERY = 251
+const WARNINGS_MAX = 8
 /** The ways in which an output differs from the stored value, as bits. */
 const [ADDED, MISSING, CHANGED, SHORTER, WRITTEN] = [1, 2, 4, 8, 16]
 
@@ -32,7 +33,7 @@ export type DifferingFields = ReadonlyMap<string, number>
 
 interface SchemaState {
   readonly tested: Map<string, number>
-  updates: number
+  earlyTests: number
   converts: boolean
 }
 
@@ -41,6 +42,7 @@ export class ConversionWarning {
   readonly #bySchema = new WeakMap<object, SchemaState>()
   readonly #warnedParts = new Set<string>()
   #earlyTests = 0
+  #laterUpdates = 0
 
   constructor(warn: Warn) {
     this.#warn = warn
@@ -48,20 +50,22 @@ export class ConversionWarning {
 
   /** For the value that a function has got. Returns whether the schema is known to convert. */
   check(codec: Codec<unknown>, path: string, stored: unknown, fields: DifferingFields): boolean {
-    if (fields.size === 0) return false
     const { schema } = schemaPartsOf(codec)!
-    const state = this.#bySchema.get(schema) ?? { tested: new Map(), updates: 0, converts: false }
+    const state = this.#bySchema.get(schema) ?? { tested: new Map(), earlyTests: 0, converts: false }
     this.#bySchema.set(schema, state)
-    if (state.converts || !this.#isDue(state, fields)) return state.converts
+    if (state.converts || fields.size === 0 || !this.#isDue(state, fields)) return state.converts
     const part = convertedPart(codec, stored)
-    if (part === undefined) return false
-    state.converts = true
+    state.converts = part !== undefined
+    if (part !== undefined) this.warn(path, part)
+    return state.converts
+  }
+
+  /** Once for each name of a field. */
+  warn(path: string, part: Path): void {
     const name = nameOfPart(lastNameIn(part))
-    if (!this.#warnedParts.has(name) && this.#warnedParts.size < WARNINGS_MAX) {
-      this.#warnedParts.add(name)
-      this.#warn(CONVERTS, { path, part: name })
-    }
-    return true
+    if (this.#warnedParts.has(name) || this.#warnedParts.size >= WARNINGS_MAX) return
+    this.#warnedParts.add(name)
+    this.#warn(CONVERTS, { path, part: name })
   }
 
   /** As `check`, for new data in which readers do not get this part as the function has made it. */
@@ -71,19 +75,19 @@ export class ConversionWarning {
 
   /** A tested field is tested again, because the schema may convert only some of its values. */
   #isDue(state: SchemaState, fields: DifferingFields): boolean {
-    const { tested } = state
-    const updates = ++state.updates
-    let untested = 0
-    for (const [name, ways] of fields) untested |= ways & ~(tested.get(name) ?? 0)
-    const isEarly = (untested !== 0 || updates <= TESTS_AT_FIRST) && this.#earlyTests++ < EARLY_TESTS_MAX
-    // This update may delete the filtered items, and with them the evidence.
-    if (!isEarly && (untested & SHORTER) === 0) return updates % TEST_EVERY === 0
+    const { tested, earlyTests } = state
+    const isNew = ([name, ways]: [string, number]) => (ways & ~(tested.get(name) ?? 0)) !== 0
+    const mayBeEarly = earlyTests < EARLY_TESTS_MAX.ofSchema && this.#earlyTests < EARLY_TESTS_MAX.inAll
+    if (!mayBeEarly || (earlyTests >= TESTS_AT_FIRST && ![...fields].some(isNew)))
+      return ++this.#laterUpdates % TEST_EVERY === 0
+    state.earlyTests++
+    this.#earlyTests++
     for (const [name, ways] of fields) tested.set(name, ways | (tested.get(name) ?? 0))
     return true
   }
 }
 
-/** The other steps of a path may be keys, which stay out of the log. */
+/** The log gets no earlier step of a path, because those are often keys. */
 function lastNameIn(part: Path): Path {
   return part.filter(key => typeof key === 'string').slice(-1)
 }

@@ -14,11 +14,12 @@ import {
   type Path,
   partAt,
   shapeOf,
+  tagOf,
   withoutParts,
   withParts,
 } from './differences.js'
 import { inOrderOf, normalized } from './item-order.js'
-import { isFilteredItem, outputOf } from './read-back.js'
+import { isFilteredItem, isSameText, outputOf } from './read-back.js'
 import { withoutSchema } from './schema.js'
 
 /** The path of a part that shows the conversion, or undefined. It costs up to five reads of the value. */
@@ -38,23 +39,28 @@ function findConverted(codec: Codec<unknown>, stored: unknown): Path | undefined
   if (output === undefined) return undefined
   const ordered = inOrderOf(stored, output)
   const unseen = unseenIn(stored, ordered)
-  const fields = unseen.map(({ path }) => path.slice(0, path.findLastIndex(key => typeof key === 'string') + 1))
-  // The test below misses a list whose default is as empty as the filtered list.
-  const emptied = emptiedLists(unseen, ordered)[0]
-  if (emptied !== undefined || fields.some(({ length }) => length === 0)) return emptied ?? []
+  const holders = unseen.map(part => (isFilteredItem(part) ? part.path.slice(0, -1) : part.path))
+  // Neither the whole value nor an entry of a `Map` is a field that a schema could strip or derive.
+  const whole = holders.find(path => path.length === 0 || tagOf(partAt(stored, path.slice(0, -1))) === 'Map')
+  if (whole !== undefined) return whole.slice(0, -1)
 
-  // The output does not depend on a stripped field, a derived one, or one that has a fallback.
-  const without = tryDecode(codec, plain.encode(withoutParts(copy(), fields)), '')
+  // The output does not depend on a stripped field, a derived one, or one that has a fallback. A shortened list
+  // becomes null, because its default might equal the filtered list.
+  const lists = holders.flatMap((path, at) => (isFilteredItem(unseen[at]!) ? { path, given: null } : []))
+  const without = tryDecode(codec, plain.encode(withParts(withoutParts(copy(), holders), lists)), '')
   if (without.invalid) return without.invalid.issues?.[0]?.path ?? []
   // A filter of a record lets an entry pass that has the value of a kept one. A stripped field stays out.
   const entries = withKeptValues(unseen, stored, ordered)
   const passed = entries.length > 0 ? outputOf(codec, withParts(copy(), entries)) : undefined
   // A converted default is in no stored field. It shows when the output is read as input.
   const twice = outputOf(codec, output)
+  const again = twice === undefined ? [] : differences(output, inOrderOf(output, twice))
+  const converted = again.filter(each => each.read !== null && !isSameText(each)).map(({ path }) => path)
   // This read is the last, so that it has each change of a field that follows the clock.
   const varying = new Set(changesFrom(output, outputOf(codec, stored)).map(shapeOf))
-  const changeIn = (other: unknown) => changesFrom(output, other).find(at => !varying.has(shapeOf(at)))
-  return changeIn(without.value) ?? changeIn(twice) ?? changeIn(passed)?.slice(0, -1)
+  const isSteady = (path: Path) => !varying.has(shapeOf(path))
+  const changed = [...changesFrom(output, without.value), ...converted].find(isSteady)
+  return changed ?? changesFrom(output, passed).find(isSteady)?.slice(0, -1)
 }
 
 /** The stored parts that the output lacks. Another item may have the part, because a list may be sorted. */
@@ -71,13 +77,6 @@ function formsOf(path: Path, value: unknown, mayBeDate: boolean): string[] {
   const time = mayBeDate && ['string', 'number'].includes(typeof json) ? new Date(json as string).getTime() : Number.NaN
   const text = describe(typeof json === 'string' ? normalized(json) : json).text
   return [text, ...(Number.isNaN(time) ? [] : [`time ${time}`])].map(form => shapeOf(path) + form)
-}
-
-function emptiedLists(unseen: readonly Difference[], output: unknown): Path[] {
-  const lists = unseen
-    .filter(part => isFilteredItem(part) && part.path.at(-1) === 0)
-    .map(({ path }) => path.slice(0, -1))
-  return lists.filter(path => (partAt(output, path) as unknown[]).every(item => item === undefined))
 }
 
 /** Each field that the output lacks, with the stored value of a field beside it that the output has. */

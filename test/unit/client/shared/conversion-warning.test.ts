@@ -2,7 +2,7 @@ import { type } from 'arktype'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import * as z from 'zod'
-import { json, type StandardSchema, sharedMap, sharedValue, withSchema } from '../../../../lib/index.js'
+import { cbor, json, type StandardSchema, sharedMap, sharedValue, withSchema } from '../../../../lib/index.js'
 import { onePeer } from './one-peer.js'
 import type { Value } from './random-edits/schemas.js'
 
@@ -43,6 +43,13 @@ const CONVERTING: Record<string, Example> = {
       .default([]),
     [{ free: 0 }],
   ],
+  'a filter that leaves a longer default': [
+    z
+      .array(z.number())
+      .transform(all => all.filter(Boolean))
+      .default([1]),
+    [1, 0],
+  ],
   'a filter of nulls': [z.array(z.number().nullable()).transform(all => all.filter(Boolean)), [1, null]],
   'a filter of duplicates': [z.array(z.number()).transform(all => [...new Set(all)]), [1, 1]],
   'a filter of a record': [
@@ -61,6 +68,16 @@ const CHECKING: Record<string, Example> = {
     {},
   ],
   'a random default beside a stripped field': [z.object({ id: z.number().default(() => reads++) }), { card: 7 }],
+  'a default that lacks inner ones': [
+    z.object({ all: z.object({ n: z.number().default(1) }).default({} as never) }),
+    {},
+  ],
+  'defaults that are read in another form': [
+    z.object({ most: z.number().nullable().default(Infinity), level: z.string().toLowerCase().default('INFO') }),
+    {},
+  ],
+  'a fallback of an item': [z.array(z.number().catch(0)), ['x']],
+  'an emptied derived list': [Show.transform(show => ({ ...show, open: [] })), { free: 0, open: [1] }],
   'a default for null': [
     z.object({
       n: z
@@ -151,6 +168,32 @@ describe('the warning of a schema that converts', () => {
     for (const schema of [valibot, arktype]) expect(await warningsOf('shared update', [schema, stored])).to.equal(1)
   })
 
+  it('is given for a filtered list in a Map', async () => {
+    const codec = withSchema(
+      cbor,
+      z.map(
+        z.string(),
+        z.array(Show).transform(all => all.filter(isOpen)),
+      ),
+    )
+    await world.zk.withCodec(cbor).create('/v', new Map([['east', shows]]))
+    await world.zk.withCodec(codec).update('/v', all => all)
+    expect(world.warned()).to.deep.equal(['codec'])
+  })
+
+  it('is given late if a client has made hundreds of schemas', async () => {
+    await world.zk.create('/v', { runs: 0, hold: 3 })
+    const update = async (hold: z.ZodType) => (await calls['plain update'](z.object({ runs: z.number(), hold })))()
+    for (let at = 0; at < 256; at++) {
+      await world.zk.set('/v', { runs: 0 })
+      await update(z.number().default(3))
+    }
+    await update(ms)
+    expect(count()).to.equal(0)
+    for (let at = 0; at < 251; at++) await update(ms)
+    expect(count()).to.equal(1)
+  })
+
   it('is given for each schema of a client, and once for a schema that each call makes anew', async () => {
     await world.zk.create('/v', { runs: 0, hold: 3, wait: 4 })
     for (const name of ['hold', 'hold', 'wait'])
@@ -190,10 +233,10 @@ describe('the warning of a schema that converts', () => {
     })
     async function updateOf() {
       const map = await sharedMap(world.zk, '/m', { schema: Entry })
-      return async (stored: object, times = 1) => {
+      return async (stored: object, times = 1, change = step) => {
         await world.zk.set('/m/a', { runs: 0, ...stored }, { upsert: true, parents: true })
         const before = parses
-        await Promise.all(Array.from({ length: times }, () => map.update('a', step)))
+        await Promise.all(Array.from({ length: times }, () => map.update('a', change)))
         return parses - before
       }
     }
@@ -207,19 +250,19 @@ describe('the warning of a schema that converts', () => {
       expect(count()).to.equal(1)
     })
 
-    it('finds a conversion of only some values within 256 updates', async () => {
+    it('finds a conversion of only some values within 251 updates', async () => {
       const update = await updateOf()
       await update({ hall: ' west' }, 8)
-      await update({ hall: 'W' }, 256)
+      await update({ hall: 'W' }, 251)
       expect(count()).to.equal(1)
     })
 
-    it('stops testing for new keys, and still finds a filter at once', async () => {
+    it('stops testing for new keys, and still warns when it deletes a filtered item', async () => {
       const update = await updateOf()
       const first = await update({ key: 1 })
-      for (let at = 0; at < 64; at++) await update({ [`key${at}`]: 1 })
+      for (let at = 0; at < 12; at++) await update({ [`key${at}`]: 1 })
       expect(await update({ last: 1 })).to.be.below(first - 2)
-      await update({ shows })
+      await update({ shows }, 1, entry => ({ ...entry, shows: [...entry.shows, { free: 3 }] }))
       expect(count()).to.equal(1)
     })
   })

@@ -132,6 +132,28 @@ describe('the check of a write with a schema', () => {
     expect(written).to.deep.equal([{ id: 1 }])
   })
 
+  it('refuses to leave out a converted field whose own default is not that of its section', async () => {
+    const schema = z.object({ show: Show.extend({ hold: hold.default(1000) }).default({ free: 3, hold: 6000 }) })
+    const written = storedBy('shared update', schema, {}, ({ show }) => ({ show: sell(show) }))
+    expect((await rejectionOf(written)).code).to.equal('INVALID_DATA')
+  })
+
+  it('resets a field to its default beside a renamed one that is required', async () => {
+    const schema = z
+      .object({ free: z.number().default(3), room: z.string() })
+      .transform(({ free, room }) => ({ free, hall: room }))
+    const written = await storedBy('shared update', schema, { free: 5, room: 'west' }, ({ hall }) => ({ hall }))
+    expect(written).to.deep.equal({ room: 'west' })
+  })
+
+  it('keeps the stored form of a field that a plain update replaces with an equal object', async () => {
+    const schema = z.object({ draft: z.object({ hold: z.number() }).optional(), live: z.object({ hold }) })
+    const stored = { draft: { hold: 5000 }, live: { hold: 5 } }
+    expect(await storedBy('plain update', schema, stored, ({ draft }) => ({ live: draft }))).to.deep.equal({
+      live: { hold: 5 },
+    })
+  })
+
   it('stores only the time of a section whose fields have their own defaults', async () => {
     const api = z.object({ version: z.string().default('2023-06-01'), timeoutMs: z.number().default(1000) })
     await (await open(z.object({ api: api.prefault({}) }))).set({})
