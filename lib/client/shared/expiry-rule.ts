@@ -1,10 +1,12 @@
 /** When an entry of a shared map expires, by the options `ttl` and `expiresAt`. All times are ms since 1970. */
+import { nameOf } from '../../model/tree/path.js'
 import { onRejection } from '../../platform/async-context.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Data } from '../calls/transaction-view.js'
 import type { ClientInternals } from '../session/client-internals.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, tryDecode } from '../values/codec.js'
+import { FirstSeen, isAhead, type Written } from './first-seen.js'
 
 export interface ExpiryOptions {
   readonly ttl?: number | undefined
@@ -21,6 +23,8 @@ export function hasExpiryOption(options: unknown): boolean {
 }
 
 export class ExpiryRule {
+  /** Has only the entries whose `mtime` was in the future, by the names of their znodes. */
+  readonly firstSeen = new FirstSeen()
   readonly #path: string
   readonly #ttl: number
   readonly #expiresAt: ExpiryOptions['expiresAt']
@@ -48,16 +52,23 @@ export class ExpiryRule {
     return (this.#internals.clock as Clock).wall()
   }
 
+  /** Must follow each change of a znode, and each step back of the clock. @param stat undefined if it is no entry */
+  observe(name: string, stat: Written | undefined, now: number): void {
+    if (stat === undefined || this.#ttl === NEVER) this.firstSeen.delete(name)
+    else if (isAhead(stat.mtime, now)) this.firstSeen.note(name, stat, this.#internals.clock)
+  }
+
   /** @param value undefined for invalid data, which only `ttl` ends */
-  timeOf(value: unknown, mtime: number): number {
-    return Math.min(mtime + this.#ttl, value === undefined ? NEVER : this.#timeIn(value))
+  timeOf(name: string, value: unknown, stat: Written): number {
+    const writtenAt = this.firstSeen.timeBefore(name, stat, this.#internals.clock) ?? stat.mtime
+    return Math.min(writtenAt + this.#ttl, value === undefined ? NEVER : this.#timeIn(value))
   }
 
   /** For data that a transaction has read, or is about to write. */
   hasExpired(path: string, data: Data, now = this.now()): boolean {
     if (data === undefined) return false
     const value = this.#expiresAt && tryDecode(this.#codec, data.bytes, path).value
-    return this.timeOf(value, data.mtime ?? NEVER) <= now
+    return this.timeOf(nameOf(path), value, { mtime: data.mtime ?? NEVER, mzxid: data.zxid ?? 0n }) <= now
   }
 
   warnOnce(message: string, fields: Readonly<Record<string, unknown>>): void {

@@ -60,13 +60,19 @@ export class MapEntries<V> {
     const znode = value === undefined ? this.#invalid?.get(key) : undefined
     if (znode === undefined) return value
     const rule = this.#expiry?.rule
-    if (rule !== undefined && rule.timeOf(undefined, znode.stat.mtime) <= rule.now()) return undefined
+    if (rule !== undefined && rule.timeOf(nameOfKey(key), undefined, znode.stat) <= rule.now()) return undefined
     throw unreadable(znode.invalid!)
   }
 
   find(key: string): V | undefined {
     const timer = this.#expiry?.timer
-    return timer !== undefined && timer.timeOf(key) <= timer.now() ? undefined : this.#values.get(key)
+    const value = this.#values.get(key)
+    const isDue = timer !== undefined && timer.timeOf(key) <= timer.now()
+    if (!isDue || value === undefined) return value
+    // After a step forward, the timer is early for an entry with a future `mtime` until its next check.
+    const [{ rule }, name] = [this.#expiry!, nameOfKey(key)]
+    const znode = rule.firstSeen.has(name) ? this.#mirror.znode(name) : undefined
+    return znode !== undefined && rule.timeOf(name, value, znode.stat) > rule.now() ? value : undefined
   }
 
   /** Later changes do not affect the lists. */
@@ -84,8 +90,8 @@ export class MapEntries<V> {
       const names = keys.map(nameOfKey)
       const times = keys.map(key => timer.timeOf(key))
       this.#apply(names, false)
-      if (keys.some((key, at) => timer.timeOf(key) !== times[at] && !this.#mirror.znode(names[at]!)?.invalid))
-        rule.warnOnce(UNSTEADY, {})
+      const mayMove = (name: string) => this.#mirror.znode(name)?.invalid || rule.firstSeen.has(name)
+      if (keys.some((key, at) => timer.timeOf(key) !== times[at] && !mayMove(names[at]!))) rule.warnOnce(UNSTEADY, {})
       for (const name of names) emit(name)
     })
     const stop = (): void => {
@@ -128,7 +134,8 @@ export class MapEntries<V> {
     // The last valid value stands in for invalid data only until it expires, and is no reason to delete them.
     if (znode?.invalid && value !== undefined) value = timer.timeOf(key) > now ? this.#values.get(key) : undefined
     const isEntry = znode !== undefined && (value !== undefined || znode.invalid !== undefined)
-    const time = isEntry ? rule.timeOf(value, znode.stat.mtime) : NEVER
+    rule.observe(name, isEntry ? znode.stat : undefined, now)
+    const time = isEntry ? rule.timeOf(name, value, znode.stat) : NEVER
     timer.set(key, time)
     if (isEntry) sweeper.observe(znode.stat, now, isNew)
     sweeper.set(name, time <= now ? time : NEVER)

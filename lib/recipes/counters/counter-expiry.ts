@@ -1,11 +1,13 @@
 /**
  * Decides whether a counter has outlived its `ttl`. The leader deletes such a znode only at its next check.
- * - Only a time that the leader has stamped expires a counter, so the clock of this process may be wrong.
+ * - A time that the leader has stamped expires a counter, so the clock of this process may be wrong.
+ * - A counter whose `mtime` is in the future also expires once this client has known its state for the whole `ttl`.
  * - The counters of a client share the last stamp. A new one costs a write.
  * - A read asks for one only near the expiry. If that write is refused, the read uses the clock of this process.
  */
 import { op } from '../../client/calls/transaction.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.js'
+import { FirstSeen } from '../../client/shared/first-seen.js'
 import type { Stat } from '../../client/values/stat.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
@@ -25,6 +27,9 @@ export interface CountedZnode {
 }
 
 const stamps = new WeakMap<ClientInternals, { readonly time: number; readonly sentAt: number }>()
+const firstSeen = new WeakMap<ClientInternals, FirstSeen>()
+/** Of each client. A forgotten counter still ends when the leader deletes its znode. */
+const SEEN_MAX = 10_000
 
 /** A read trusts the clock of this process to be behind the leader's by less than this. */
 const SKEW_MS = 60_000
@@ -33,15 +38,26 @@ const INTERRUPTIONS: readonly ErrorCode[] = ['ABORTED', 'CLOSED', 'CONNECTION_LO
 
 /** Like `lifeLeftMs`, but it may return less while that is above 0, and a refused write does not fail it. */
 export async function lifeLeftForReadMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
-  const leftMs = leftByOwnClockMs(znode, stat)
+  const [leftMs, seenLeftMs] = [leftByOwnClockMs(znode, stat), leftSinceSeenMs(znode, stat)]
   // A counter that seems to be from the future shows that this clock is behind.
-  if (leftMs > SKEW_MS && leftMs <= znode.ttl! + SKEW_MS) return leftMs - SKEW_MS
+  if (leftMs > SKEW_MS && leftMs <= znode.ttl! + SKEW_MS) return Math.min(leftMs - SKEW_MS, seenLeftMs)
   try {
     return await lifeLeftMs(znode, stat, signal)
   } catch (error) {
     if (!(error instanceof ZooKeeperError) || INTERRUPTIONS.includes(error.code)) throw error
-    return leftByOwnClockMs(znode, stat)
+    return Math.min(leftByOwnClockMs(znode, stat), seenLeftMs)
   }
+}
+
+/** Notes this state of a counter with a `ttl`. Infinite unless its `mtime` is after the time it was first seen. */
+export function leftSinceSeenMs(znode: CountedZnode, stat: Stat): number {
+  const [internals, name] = [internalsOf(znode.zk), chrootOf(znode.zk) + znode.path]
+  const seen = firstSeen.get(internals) ?? new FirstSeen()
+  firstSeen.set(internals, seen)
+  seen.note(name, stat, internals.clock)
+  if (seen.size > SEEN_MAX) seen.delete(seen.keys().next().value!)
+  const mtime = seen.timeBefore(name, stat, internals.clock)
+  return mtime === undefined ? Number.POSITIVE_INFINITY : leftByOwnClockMs(znode, { ...stat, mtime })
 }
 
 function leftByOwnClockMs({ zk, ttl }: CountedZnode, { mtime }: Stat): number {
@@ -51,6 +67,11 @@ function leftByOwnClockMs({ zk, ttl }: CountedZnode, { mtime }: Stat): number {
 
 /** For how many ms this state of a counter with a `ttl` still counts. It has expired at 0 or less. */
 export async function lifeLeftMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
+  const seenLeftMs = leftSinceSeenMs(znode, stat)
+  return seenLeftMs <= 0 ? seenLeftMs : Math.min(seenLeftMs, await leftByStampMs(znode, stat, signal))
+}
+
+async function leftByStampMs(znode: CountedZnode, stat: Stat, signal: AbortSignal | undefined): Promise<number> {
   const internals = internalsOf(znode.zk)
   const [expiresAt, now, last] = [stat.mtime + znode.ttl!, internals.clock.now(), stamps.get(internals)]
   if (last !== undefined && now - last.sentAt <= READING_MS_MAX) {
