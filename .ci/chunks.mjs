@@ -8,7 +8,7 @@ const CHUNKS = {
   'installed-package': /^lib\/platform\/installed-package\./,
   base: /^lib\/(index|model\/release)\./,
   spawn: /^lib\/thread\/node\/spawn-worker\./,
-  client: /^lib\/client\/(client|session\/callback)\./,
+  client: /^lib\/client\/(client|session\/callback|shared\/first-seen)\./,
   facade: /^lib\/(host\/peer|start\/cluster-peer)\./,
   peer: /^lib\/(compose|storage\/memory\/memory-location)\./,
   inspection: /^lib\/host\/inspection\//,
