@@ -1,6 +1,7 @@
 /**
  * Callers of a map whose entries expire, in processes with wrong clocks. They renew a few keys, and take codes once.
  * C31: no caller gets an entry that has expired by its clock, and none is swept before its time by the leader's.
+ * After a clock has stepped, `mtime` may be in the future. An entry may then go once it has existed for its `ttl`.
  */
 import { openMap } from '../../../../lib/client/shared/open-shared.js'
 import type { SharedMap } from '../../../../lib/client/shared/shared-map.js'
@@ -16,6 +17,8 @@ interface Entry {
 
 const MAP = '/expiring'
 const TTL_MS = 400
+/** By how much the monotonic clock of a process may be fast. */
+const DRIFT = 0.01
 const SWEEP_WAIT_MS = 100
 const KEYS = 20
 const LIMITS = { timeout: 3000 }
@@ -29,9 +32,11 @@ function check(holds: boolean, what: string): void {
   if (!holds) throw new Violation('C31', what)
 }
 
-export const expiringMapTrial: MakeTrial = ({ chain, random, now }) => {
+export const expiringMapTrial: MakeTrial = ({ chain, random, now, clocksAgree }) => {
   /** Of each committed entry, by its id. */
   const ends = new Map<number, number>()
+  /** By path, the world's time of the last commit. */
+  const writtenAt = new Map<string, number>()
   const codes: number[] = []
   const taken = new Set<number>()
   const opened: { life: Life; map: SharedMap<Entry> }[] = []
@@ -92,8 +97,13 @@ export const expiringMapTrial: MakeTrial = ({ chain, random, now }) => {
     committed({ changes, zxid, proposal }) {
       for (const { path } of changes.filter(({ path }) => path.startsWith(`${MAP}/`))) {
         const [before, after] = [chain.before(path, zxid - 1n), chain.now(path)]
-        if (after !== undefined) ends.set(entryOf(after).id, endOf(after))
-        else if (!path.includes('code')) check(endOf(before!) <= proposal.time, `${path} is deleted before its time`)
+        if (after !== undefined) {
+          ends.set(entryOf(after).id, endOf(after))
+          writtenAt.set(path, now())
+        } else if (!path.includes('code')) {
+          const hasLived = !clocksAgree() && (now() - writtenAt.get(path)!) * (1 + DRIFT) >= TTL_MS
+          check(hasLived || endOf(before!) <= proposal.time, `${path} is deleted before its time`)
+        }
       }
     },
     wentBack: () => taken.clear(),
