@@ -19,6 +19,8 @@ import { HttpError, Throttle } from './throttle.js'
 const REPEATED = [409, 429, 503]
 const TO_READ = 's3:GetObject and s3:ListBucket'
 const LARGE_BYTES = 32 * 1024
+/** Amazon refuses a time that is off by 15 minutes. Far smaller corrections come from the delay of an answer. */
+const CORRECTION_MS_MIN = 60_000
 
 /** How a write states its condition: `If-None-Match`, or `If-Match` with or without the quotes of the ETag. */
 type Form = 'absent' | 'quoted' | 'bare'
@@ -154,7 +156,24 @@ export class S3Store implements Store {
 
   #send<T>(permissions: string, signal: AbortSignal, request: (isRetry: boolean) => Promise<T>): Promise<T> {
     const explain = (error: unknown) => Promise.reject(this.#explain(error, permissions))
-    return this.#throttle.send(isRetry => request(isRetry).catch(explain), signal)
+    return this.#throttle.send(isRetry => this.#withServerTime(() => request(isRetry).catch(explain)), signal)
+  }
+
+  /**
+   * Repeats a request that was signed with a wrong time. The SDK takes the server's time from each answer.
+   * - Only a 403 is repeated, because that has had no effect. The answer to a HEAD does not name its reason.
+   * - The SDK's own `clockSkewCorrected` is missing when this machine's clock has been set right again.
+   */
+  async #withServerTime<T>(request: () => Promise<T>): Promise<T> {
+    const { config } = this.#client
+    const offsetMs = config.systemClockOffset
+    try {
+      return await request()
+    } catch (error) {
+      const isCorrected = Math.abs(config.systemClockOffset - offsetMs) >= CORRECTION_MS_MIN
+      if (isCorrected && error instanceof HttpError && error.status === 403) return request()
+      throw error
+    }
   }
 
   #locate(name: string) {

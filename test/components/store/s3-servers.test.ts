@@ -92,3 +92,50 @@ describe('the store at s3://', () => {
       expect((await rejectionOf(bucket.write('first'))).message).to.include('the outcome is unknown')
     })
 })
+
+describe("the store at s3://, with a clock that differs from the server's", () => {
+  const HOUR_MS = 3_600_000
+
+  it('makes each kind of call after each change of the difference, and each write once', async () => {
+    let [aheadMs, puts] = [0, 0]
+    const onPut: Behaviour['onPut'] = write => {
+      puts++
+      return write()
+    }
+    using bucket = await open({ aheadMs: () => aheadMs, onPut })
+    const versions = ['"1"', '"3"']
+    const calls = [
+      async () => expect(await bucket.write('first')).to.be.a('string'),
+      async () => expect(await bucket.write('second', versions.shift())).to.equal((await bucket.read()).version),
+      async () => expect(await bucket.write('new')).to.equal(undefined),
+      async () => expect(await bucket.store.hasObject('a', signal)).to.equal(true),
+      async () => expect((await Promise.all([bucket.read(), bucket.read()]))[1].data).to.have.length(6),
+      () => bucket.store.delete('a', signal),
+    ]
+    for (const differences of [
+      [HOUR_MS, 0],
+      [0, -HOUR_MS],
+    ])
+      for (const [at, call] of calls.entries()) {
+        aheadMs = differences[at % 2]!
+        await call()
+      }
+    expect(puts).to.equal(6)
+  })
+
+  for (const [status, aheadMs, expected] of [
+    [403, 0, 1],
+    [403, HOUR_MS / 6, 2],
+    [500, HOUR_MS / 6, 1],
+  ] as const)
+    it(`sends a write ${expected} times that gets ${status} from a server ${aheadMs} ms ahead`, async () => {
+      let puts = 0
+      const onPut = () => {
+        puts++
+        return refusal(status, 'Refused')
+      }
+      using bucket = await open({ aheadMs: () => aheadMs, onPut })
+      expect((await rejectionOf(bucket.write('first'))).message).to.include(`answers ${status}`)
+      expect(puts).to.equal(expected)
+    })
+})

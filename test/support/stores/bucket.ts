@@ -18,12 +18,20 @@ export interface Behaviour {
   readonly hasWeakTags?: boolean
   /** The answer to the first request. */
   readonly first?: Reply
+  /** How far its clock is ahead of this machine's. It refuses a request whose time is off by over 15 minutes. */
+  readonly aheadMs?: () => number
   /** Answers each PUT. `write` performs it. */
   readonly onPut?: (write: () => Reply) => Reply
 }
 
 export function refusal(status: number, code: string, headers: OutgoingHttpHeaders = {}): Reply {
   return { status, headers, body: `<Error><Code>${code}</Code><Message>refused</Message></Error>` }
+}
+
+const SKEW_MS_MAX = 900_000
+
+function signedAt({ headers }: IncomingMessage): number {
+  return Date.parse(String(headers['x-amz-date']).replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'))
 }
 
 /** Points the AWS variables of this process at the new server, until it is disposed. */
@@ -59,8 +67,10 @@ export async function startBucket(behaviour: Behaviour, now = () => performance.
   const server = createServer(async (request, response) => {
     const sent = await buffer(request).catch(() => undefined)
     if (sent === undefined) return
-    const reply = request.method === 'PUT' ? onPut(() => answer(request, sent)) : answer(request, sent)
-    response.writeHead(reply.status, reply.headers).end(reply.body)
+    const time = Date.now() + (behaviour.aheadMs?.() ?? 0)
+    const perform = () => (request.method === 'PUT' ? onPut(() => answer(request, sent)) : answer(request, sent))
+    const reply = Math.abs(signedAt(request) - time) > SKEW_MS_MAX ? refusal(403, 'RequestTimeTooSkewed') : perform()
+    response.writeHead(reply.status, { date: new Date(time).toUTCString(), ...reply.headers }).end(reply.body)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const env = {
