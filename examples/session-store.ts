@@ -7,32 +7,44 @@ type Entry = { json?: string; until: number }
 type Done = (error?: unknown, data?: SessionData) => void
 
 const HOUR_MS = 3_600_000
+/** Thrown inside an update, so that it stores nothing. */
+const NO_SESSION = new Error('no such session')
 const ended = (): Entry => ({ until: Date.now() + HOUR_MS })
 /** `expires` may be false, or a date in 1970, whose number `expiresAt` would take for seconds. */
 const endOf = ({ cookie: { expires } }: SessionData) =>
   expires ? Math.max(new Date(expires).getTime(), Date.now() - HOUR_MS) : Date.now() + 24 * HOUR_MS
 
+const saved = (data: SessionData): Entry => ({ json: JSON.stringify(data), until: endOf(data) })
+const report = (error?: unknown) => error && console.error(error)
+
 export async function sessionStore(zk: Client<unknown>, path: string): Promise<Store> {
   const sessions = await sharedMap<Entry>(zk, path, { expiresAt: entry => entry.until })
-  const write = (id: string, change: (entry?: Entry) => Entry, done: Done = error => error && console.error(error)) =>
-    void sessions.update(id, change).then(() => done(), done)
+  /** Changes a session if there is one. Unlike transactions, the updates of one key take effect in their order. */
+  const change = (id: string, next: (json: string, entry: Entry) => Entry) =>
+    sessions
+      .update(id, entry => {
+        if (!entry?.json) throw NO_SESSION
+        return next(entry.json, entry)
+      })
+      .catch(error => (error === NO_SESSION ? undefined : Promise.reject(error)))
 
   return new (class extends Store {
     get(id: string, done: Done) {
-      // Unlike `sessions.get`, a transaction sees a login or logout that another instance has just made.
-      zk.transact(view => sessions.in(view).get(id))
+      // This writes nothing. Unlike `sessions.get`, it sees a login or logout that another instance has just made.
+      change(id, (_, entry) => entry)
         .then(entry => JSON.parse(entry?.json ?? 'null'))
         .then(data => done(null, data), done)
     }
-    set(id: string, data: SessionData, done?: Done) {
-      const saved = { json: JSON.stringify(data), until: endOf(data) }
-      write(id, entry => (entry && !entry.json ? entry : saved), done)
+    set(id: string, data: SessionData, done: Done = report) {
+      const next = saved(data)
+      sessions.update(id, entry => (entry && !entry.json ? entry : next)).then(() => done(), done)
     }
-    override touch(id: string, data: SessionData, done?: Done) {
-      write(id, (entry = ended()) => (entry.json ? { ...entry, until: endOf(data) } : entry), done)
+    override touch(id: string, { cookie }: SessionData, done: Done = report) {
+      // The stored cookie needs the new end too, because `session.save` writes back the cookie that it has loaded.
+      change(id, json => saved({ ...JSON.parse(json), cookie })).then(() => done(), done)
     }
-    destroy(id: string, done?: Done) {
-      write(id, ended, done)
+    destroy(id: string, done: Done = report) {
+      change(id, ended).then(() => done(), done)
     }
   })()
 }
