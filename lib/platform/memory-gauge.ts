@@ -32,11 +32,14 @@ export class SystemMemoryGauge implements MemoryGauge {
   readonly #heapLimit = 'bun' in process.versions || 'deno' in process.versions ? undefined : ownHeapLimit()
   /** Only a full collection finalizes an object. An observer of `gc` would cost time at each scavenge. */
   readonly #collections = new FinalizationRegistry<void>(() => this.#collected())
+  readonly #onCollected: (() => void) | undefined
   #kept = Number.POSITIVE_INFINITY
   #residentLimit = 0
   #reads = 0
 
-  constructor() {
+  /** @param onCollected called after each full collection */
+  constructor(onCollected?: () => void) {
+    this.#onCollected = onCollected
     if (this.#heapLimit !== undefined) this.#collections.register({}, undefined)
   }
 
@@ -78,6 +81,7 @@ export class SystemMemoryGauge implements MemoryGauge {
   #collected(): void {
     this.#kept = oldBytes()
     this.#collections.register({}, undefined)
+    this.#onCollected?.()
   }
 }
 

@@ -18,7 +18,7 @@ const HEAP_WARNS = 0.6
 /** From here on, V8 ends a thread whose collections take most of its time. */
 const HEAP_ENDS = 0.8
 /** A refusal ends this far below its start. */
-const HEAP_RESUMES_BELOW = 0.05
+export const HEAP_RESUMES_BELOW = 0.05
 /** A tree that has grown by this factor since the last collection may have filled the heap. */
 const TREE_GROWTH = 1.03
 /** A tree that has shrunk by this factor may have freed the heap. */
@@ -223,10 +223,10 @@ function refusalBytes(limit: number): number {
   return Math.max(HEAP_ENDS * limit - MARGIN_BYTES, Math.min(REFUSAL_BYTES_MIN, HEAP_ENDS * limit))
 }
 
-function warningBytes(limit: number): number {
+export function warningBytes(limit: number): number {
   return Math.max(HEAP_WARNS * limit, Math.min(CODE_BYTES, (HEAP_ENDS - HEAP_RESUMES_BELOW) * limit))
 }
 
-function figures({ used, limit }: MemoryUse): string {
+export function figures({ used, limit }: MemoryUse): string {
   return `${Math.round(used / MIB)} of ${Math.round(limit / MIB)} MiB`
 }
