@@ -12,6 +12,7 @@ import { refusalOf } from '../host/lifecycle.js'
 import type { Reading } from '../host/metrics/readings.js'
 import { TimedRead } from '../host/metrics/timed-read.js'
 import type { Addresses, RunningPeer } from '../host/running-peer.js'
+import type { ApplicationHeap } from '../host/status/application-heap.js'
 import type { Inspected, Question } from '../host/status/peer-inspection.js'
 import type { StatusReport } from '../host/status/status-report.js'
 import type { ZooKeeperError } from '../model/errors.js'
@@ -59,6 +60,7 @@ export interface PeerThread {
 interface ThreadedPeerOptions extends ThreadChannelOptions {
   readonly clock: Clock
   readonly sampler?: PoolSampler
+  readonly heap?: ApplicationHeap
   /** The error that the application's logger threw. */
   readonly loggerFailure: () => unknown
   /** Releases what proves that this process runs. Called when the thread has ended and no lease is valid. */
@@ -103,6 +105,7 @@ export class ThreadedPeer implements RunningPeer {
     })
     this.#released = thread.ended.then(({ death }) => {
       this.#stalls.stop()
+      options.heap?.stop()
       endView()
       if (death !== undefined) this.#died(death)
       this.#channels.end()
@@ -145,6 +148,8 @@ export class ThreadedPeer implements RunningPeer {
 
   health(): Health {
     let health = this.#health()
+    const fullHeap = this.#options.heap?.review()
+    if (fullHeap !== undefined) health = withCause(health, fullHeap)
     // The peer knows only the failures of its own thread.
     const loadFailure = firstLoadFailure()
     if (loadFailure !== undefined && !health.reasons.includes(loadFailure))

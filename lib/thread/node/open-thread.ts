@@ -4,8 +4,10 @@ import { guardAudit } from '../../host/clients/audit.js'
 import { type PeerOptions, resolvePeerOptions } from '../../host/options/peer-options.js'
 import { OpenedPeer } from '../../host/peer.js'
 import type { ThreadOfStart } from '../../host/running-peer.js'
+import { ApplicationHeap } from '../../host/status/application-heap.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import { guardLogger } from '../../platform/logger.js'
+import { SystemMemoryGauge } from '../../platform/memory-gauge.js'
 import { systemPoolSampler } from '../../platform/pool-sampler.js'
 import { takeTransport } from '../../platform/transport/transport.js'
 import { lockForApplication } from '../../storage/level/directory/application-lock.js'
@@ -47,7 +49,8 @@ export async function openPeerInThread(
       waiting: ({ cause }) => waiting(cause),
       opened: opened => {
         if (transport !== undefined) listensAt(transport, opened.address!)
-        const own = { logger, loggerFailure: () => failure, sampler: systemPoolSampler(), release }
+        const heap = new ApplicationHeap(logger, collected => new SystemMemoryGauge(collected))
+        const own = { logger, heap, loggerFailure: () => failure, sampler: systemPoolSampler(), release }
         const peer = new ThreadedPeer(thread, opened, { ...resolved, ...own })
         resolve(new OpenedPeer(peer, resolved))
       },
