@@ -2,7 +2,7 @@
  * Every operation by the kind of its request. The type is exhaustive: a new kind does not compile until it is listed.
  * The pipeline routes requests by `isRead`.
  */
-import type { ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
+import type { MultiStep, ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
 import type { Txn } from '../../model/messages/txn.js'
 import type {
   Answer,
@@ -98,7 +98,15 @@ export function answerRead(request: ReadRequest, context: ReadContext): Answer {
  * so clients can release locks, connect and read.
  */
 export function needsSpace(request: Request): boolean {
-  if (request.kind === 'multi') return request.steps.some(needsSpace)
+  if (request.kind === 'multi') return request.steps.some(needsSpace) && !leavesNothing(request.steps)
   const operation = operations[request.kind]
   return operation.kind === 'write' && operation.needsSpace
+}
+
+/** The steps write no data, and only to the znode that the last one deletes. So they cost as much as a few deletes. */
+function leavesNothing(steps: readonly MultiStep[]): boolean {
+  const last = steps.at(-1)
+  if (last?.kind !== 'delete') return false
+  const isSequential = (step: MultiStep) => step.kind === 'create' && step.mode.sequential
+  return steps.every(step => step.path === last.path && !isSequential(step) && !('data' in step && step.data?.length))
 }

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import type { SessionId } from '../../../../lib/model/ids.js'
+import type { CreateRequest, MultiStep } from '../../../../lib/model/messages/request.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 describe('a peer whose disk is low', () => {
@@ -33,6 +34,23 @@ describe('a peer whose disk is low', () => {
     world.attach(3)
     world.ask(2, 2, { kind: 'closeSession' })
     expect(world.submitted.map(({ request }) => request.kind)).to.deep.equal(['createSession', 'closeSession'])
+  })
+
+  it('D7: takes a transaction that writes no data, and deletes the one znode that it writes', () => {
+    const made = { ...create('/a').request, data: null } as CreateRequest
+    const set = { kind: 'setData', path: '/a', data: null, version: -1 } as const
+    const deleted = { kind: 'delete', path: '/a', version: -1 } as const
+    const refused: MultiStep[][] = [
+      [made, set],
+      [deleted, made],
+      [{ ...made, path: '/b' }, deleted],
+      [{ ...made, mode: { ...made.mode, sequential: true } }, deleted],
+      [made, { ...set, data: new Uint8Array(1) }, deleted],
+    ]
+    world.storageLow = true
+    for (const [at, steps] of [...refused, [made, set, deleted]].entries())
+      world.ask(2, at + 1, { kind: 'multi', steps })
+    expect(world.submitted.map(({ cxid }) => cxid)).to.deep.equal([refused.length + 1])
   })
 
   it('passes on the refusals of the leader in order', () => {
