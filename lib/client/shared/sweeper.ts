@@ -25,6 +25,10 @@ const MANY = 500
 const BATCH = { entries: 200, bytes: 256 * 1024 }
 const SKEW_MS_MAX = 5000
 const SKEW = "this instance's clock and the leader's differ, so entries expire early or late. Synchronise the clocks"
+/** The leader's time never goes back (C12), so all clocks may be right by now. */
+const FUTURE =
+  "writes have times in this instance's future. A leader's clock is or was ahead, or this clock is behind. If all " +
+  'clocks are right, this ends when they reach that time'
 const FAILED = 'a shared map cannot delete an expired entry, so its znode stays'
 
 type Batch = readonly (readonly [path: string, mzxid: bigint])[]
@@ -64,7 +68,7 @@ export class Sweeper {
   /** Learns the leader's time from an entry. @param isNew it was written after the map was loaded */
   observe({ mtime }: Stat, now: number, isNew: boolean): void {
     this.#leaderTime = Math.max(this.#leaderTime, mtime)
-    if (mtime - now > SKEW_MS_MAX) this.#rule.warnOnce(SKEW, { behindMs: mtime - now })
+    if (mtime - now > SKEW_MS_MAX) this.#rule.warnOnce(FUTURE, { behindMs: mtime - now })
     if (isNew && now - mtime > SKEW_MS_MAX) this.#doubtsClock = true
   }
 
@@ -175,7 +179,8 @@ export class Sweeper {
       return this.#stamp(this.#zk, joinPath(path, `.time-${this.#internals.random.uint32()}`))
     })
     const [aheadMs, behindMs] = [sentAt - time, time - this.#rule.now()]
-    if (Math.max(aheadMs, behindMs) > SKEW_MS_MAX) this.#rule.warnOnce(SKEW, aheadMs > 0 ? { aheadMs } : { behindMs })
+    if (aheadMs > SKEW_MS_MAX) this.#rule.warnOnce(SKEW, { aheadMs })
+    if (behindMs > SKEW_MS_MAX) this.#rule.warnOnce(FUTURE, { behindMs })
     return time
   }
 
