@@ -17,6 +17,8 @@ import type { MemberLimits } from './protocol-options.js'
 export interface Now {
   readonly monotonic: number
   readonly wall: number
+  /** Set if most members' clocks agree with `wall`: by how much that is ahead of this machine's clock. */
+  readonly correctionMs?: number | undefined
 }
 
 /** The parameters of a client that attaches. ZooKeeper: ConnectRequest. */

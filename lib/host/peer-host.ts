@@ -81,6 +81,7 @@ export class PeerHost implements StatusSource, FleetHost {
     this.#stepper = new Stepper({
       core,
       clock,
+      timeAt: monotonic => this.parts.time.now(monotonic),
       parts: () => this.parts,
       stalled: markChanged,
       batchEnded: () => this.#flush(),

@@ -87,8 +87,8 @@ export type ToApplication =
   | Message<'started'>
   /** Why the peer has not opened yet. */
   | Message<'waiting', { cause: HealthCause }>
-  /** `address` is that of the transport. */
-  | Message<'opened', Report & { addresses: Addresses; address: string | undefined }>
+  /** `address` is that of the transport. shared-correction.ts reads `correction`. */
+  | Message<'opened', Report & { addresses: Addresses; address: string | undefined; correction: SharedArrayBuffer }>
   | Message<'status', Report>
   | Message<'replica', LastReplica>
   /** The last message. `error` is what `Peer.open` or `close()` rejects with. */

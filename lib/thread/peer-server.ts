@@ -8,6 +8,7 @@ import { ChannelServer } from './channel-server.js'
 import type { PeerMailbox } from './mailbox.js'
 import { packStatus } from './packed.js'
 import { answerCall } from './promised-calls.js'
+import { shareCorrection } from './shared-correction.js'
 
 /** Settles like `close()`, when the peer has closed or failed and has released its resources. */
 export async function servePeer(
@@ -31,7 +32,8 @@ export async function servePeer(
     mailbox.send({ kind: 'status', ...report() })
     backlog.add(1)
   }
-  mailbox.send({ kind: 'opened', ...report(), addresses: peer.addresses(), address: options.transport?.address })
+  const [address, correction] = [options.transport?.address, shareCorrection(peer.host.parts.time)]
+  mailbox.send({ kind: 'opened', ...report(), addresses: peer.addresses(), address, correction })
   await new Promise<void>(end => {
     const changed = (): void => {
       if (peer.lifecycle.ended) end()

@@ -13,6 +13,7 @@ export function answersOf(peer: LocalPeer) {
   return {
     status: () => packStatus(peer.status()),
     health: () => peer.health(),
+    checkClock: () => void peer.host.parts.time.wall(),
     countChanges: () => countChanges(peer.host),
     zxid: () => view.zxid,
     digest: () => view.digest,

@@ -36,6 +36,7 @@ import { ApplicationStalls } from './application-stalls.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Of, Rights } from './messages.js'
 import { unpackStatus } from './packed.js'
+import { applicationClock } from './shared-correction.js'
 import type { Ask } from './synchronous-reads.js'
 import type { ThreadChannelOptions } from './thread-attachments.js'
 import { ThreadChannels } from './thread-channels.js'
@@ -87,7 +88,8 @@ export class ThreadedPeer implements RunningPeer {
     this.view = view
     this.#thread = thread
     this.#options = options
-    this.#channels = new ThreadChannels(thread.mailbox, options)
+    const clock = applicationClock(options.clock, opened.correction, () => thread.ask('checkClock'))
+    this.#channels = new ThreadChannels(thread.mailbox, { ...options, clock })
     this.#stalls = new ApplicationStalls(options)
     this.reports = new ThreadReports(thread.ask, this.#channels.calls, options.clock)
     this.reports.take(opened)

@@ -23,13 +23,17 @@ export class LifetimeAges {
   #firstServedAt = Number.POSITIVE_INFINITY
   /** The wall clock minus the monotonic one: the lowest reading, which gives the lowest ages. */
   #wallOffsetMs = Number.POSITIVE_INFINITY
+  #hasSeenMajority = false
 
   constructor(tree: DataTree, now: number) {
     this.#tree = tree
     this.replaced(tree, now)
   }
 
-  noteClock({ wall, monotonic }: Now): void {
+  noteClock({ wall, monotonic, correctionMs }: Now): void {
+    // The readings before the first majority were those of this machine's clock, which may be behind.
+    if (!this.#hasSeenMajority) this.#wallOffsetMs += Math.max(0, correctionMs ?? 0)
+    this.#hasSeenMajority ||= correctionMs !== undefined
     this.#wallOffsetMs = Math.min(this.#wallOffsetMs, wall - monotonic)
   }
 

@@ -172,7 +172,7 @@ const handoverReasons = {
 } as const
 
 function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<HealthCause> {
-  const { space, memory, commits, stalls, elections, recentEvents } = host.monitors
+  const { space, memory, commits, stalls, elections, recentEvents, time } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
@@ -187,8 +187,9 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
     yield* elections.causes
     yield* recentEvents.causes
     yield* host.memberOptions.causes
-    const aheadMs = host.core.replica.time - host.options.clock.wall()
-    if (aheadMs > TIME_AHEAD_MS_MAX) {
+    const [ofClocks, aheadMs] = [time.cause, host.core.replica.time - time.wall()]
+    if (ofClocks !== undefined) yield ofClocks
+    else if (aheadMs > TIME_AHEAD_MS_MAX) {
       const ahead = `the ensemble's time is ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`
       yield warningCause('time-ahead', `${ahead}. ctime and mtime advance when the leader's clock reaches it`)
     }

@@ -10,6 +10,7 @@ import type { InspectedMember, Inspections } from '../../model/messages/inspecti
 import { REPORT_ASK_MS, REPORT_KEPT_MS, REPORT_WAIT_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import {
+  type ClockFrame,
   type ConsumerFrame,
   decodeReportFrame,
   encodeReportFrame,
@@ -30,6 +31,7 @@ interface MemberReportsDependencies {
   readonly options?: (link: ReportLink, values: OptionValues) => void
   readonly container?: (link: ReportLink, level: MemoryLevel) => void
   readonly keepsLog?: () => void
+  readonly clockFrame?: (link: ReportLink, frame: ClockFrame) => void
   readonly secrets?: (link: ReportLink, frame: SecretsFrame) => void
 }
 
@@ -65,7 +67,8 @@ export class MemberReports {
   }
 
   received(link: ReportLink, frame: Uint8Array): void {
-    const { ask = [], report, consumers, options, secrets, keepsLog, container } = decodeReportFrame(frame) ?? {}
+    const { ask = [], report, consumers, options, secrets, keepsLog, container, clock } = decodeReportFrame(frame) ?? {}
+    if (clock !== undefined) this.#dependencies.clockFrame?.(link, clock)
     if (container !== undefined) this.#dependencies.container?.(link, container)
     if (keepsLog === true) this.#dependencies.keepsLog?.()
     if (secrets !== undefined) this.#dependencies.secrets?.(link, secrets)

@@ -16,6 +16,7 @@ import type { Lifecycle, LifecycleState } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { DiskSpace } from '../log/disk-space.js'
 import type { Departures } from '../members/departures.js'
+import type { MajorityClock } from '../members/majority-clock.js'
 import type { MemberOptions } from '../members/member-options.js'
 import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -168,6 +169,7 @@ export interface StatusSource {
     readonly commits: Omit<CommitWatch, 'begin'>
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
     readonly recentEvents: Pick<RecentEvents, 'causes' | 'otherEnsemble'>
+    readonly time: Pick<MajorityClock, 'wall' | 'cause'>
     readonly roles: Pick<RoleHistory, 'changes'>
     readonly elections: Pick<ElectionWatch, 'causes'>
     readonly consumers: Pick<AttachedConsumers, 'causes'>

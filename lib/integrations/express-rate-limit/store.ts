@@ -176,7 +176,9 @@ export class VivariumStore implements Store {
   }
 
   #after(ms: number): Date | undefined {
-    const clock: ClientClock & Partial<Clock> = this.#limiters.internals.clock
-    return clock.wall && new Date(clock.wall() + ms)
+    const clock: ClientClock & Partial<Clock> & { machineWall?(): number } = this.#limiters.internals.clock
+    // The middleware subtracts `Date.now()`, also on a member whose clock is outvoted.
+    const wall = clock.machineWall?.() ?? clock.wall?.()
+    return wall === undefined ? undefined : new Date(wall + ms)
   }
 }

@@ -31,6 +31,19 @@ export interface ReportFrame {
   readonly keepsLog?: true
   /** The room for the tree in the sender's container. A link begins as `ample`. Releases up to 0.7 ignore it. */
   readonly container?: 'ample' | 'near' | 'full'
+  /** Releases up to 0.9 ignore it. */
+  readonly clock?: ClockFrame
+}
+
+export interface ClockFrame {
+  /** The clock of the sender's machine, in ms since 1970. It is never a corrected time. */
+  readonly wall: number
+  /** Asks for the receiver's clock. It is the sender's monotonic time. */
+  readonly ask?: number
+  /** The `ask` that this frame answers. */
+  readonly answers?: number
+  /** The sender has recently counted a majority that agrees with `wall`. */
+  readonly inMajority?: boolean
 }
 
 /** The ids of the secrets that the sender accepts. The leader of `epoch` adds those of all members. */
@@ -75,8 +88,13 @@ const all = (fits: (item: unknown) => boolean) => (value: unknown) => Array.isAr
 
 function hasFrameShape(value: unknown): value is ReportFrame {
   const container = (level: unknown) => level === 'ample' || level === 'near' || level === 'full'
-  const ofSender = { options: isOptions, secrets: isSecrets, container }
+  const ofSender = { options: isOptions, secrets: isSecrets, container, clock: isClock }
   return hasShape(value, {}, { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, ...ofSender })
+}
+
+function isClock(value: unknown): boolean {
+  const [isTime, inMajority] = [Number.isSafeInteger, (flag: unknown) => typeof flag === 'boolean']
+  return hasShape(value, { wall: isTime }, { ask: isTime, answers: isTime, inMajority })
 }
 
 function isSecrets(value: unknown): boolean {

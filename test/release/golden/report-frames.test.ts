@@ -1,4 +1,4 @@
-/** The frame by which a member tells the others how much room its container has. */
+/** The frames by which a member tells the others how much room its container has, and what its clock shows. */
 import { expect } from 'chai'
 import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.js'
 
@@ -15,5 +15,24 @@ describe("the golden frame of a member's container", () => {
 
   it('is ignored with an unknown level', () => {
     expect(decodeReportFrame(frameOf('{"container":1}'))).to.equal(undefined)
+  })
+})
+
+describe("the golden frames of a member's clock", () => {
+  it('are read and written', () => {
+    for (const [json, clock] of [
+      ['{"wall":1800000000000,"ask":5}', { wall: 1_800_000_000_000, ask: 5 }],
+      ['{"wall":1,"answers":5,"ask":70,"inMajority":true}', { wall: 1, answers: 5, ask: 70, inMajority: true }],
+      ['{"wall":2,"answers":70}', { wall: 2, answers: 70 }],
+    ] as const) {
+      const frame = frameOf(`{"clock":${json}}`)
+      expect(decodeReportFrame(frame)).to.eql({ clock })
+      expect(Buffer.from(encodeReportFrame({ clock }))).to.eql(frame)
+    }
+  })
+
+  it('are ignored unless their times are whole numbers', () => {
+    for (const json of ['{}', '{"wall":"1"}', '{"wall":1e99}', '{"wall":1,"answers":0.5}', '{"wall":1,"inMajority":1}'])
+      expect(decodeReportFrame(frameOf(`{"clock":${json}}`)), json).to.equal(undefined)
   })
 })

@@ -191,6 +191,7 @@ export class LeaderRequests implements Submission {
     for (const session of this.#expiry.expired(now.monotonic)) this.#prepare.close(session, now)
     // A clock that was ahead at the start may have been corrected since.
     this.#ages.noteClock(now)
+    this.#prepare.noteClock(now)
     for (const request of this.#reaper.due(now.monotonic)) this.#prepare.reap(request, now)
   }
 

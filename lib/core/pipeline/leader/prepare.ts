@@ -94,6 +94,10 @@ export class PrepareStage {
     return undefined
   }
 
+  noteClock(now: Now): void {
+    this.#clock.trusted(now)
+  }
+
   /** Why this request gets no zxid. */
   refusal(from: PeerId, { session, request }: ForwardedRequest): RefusalCode | undefined {
     if (!this.ownedBy(from, session)) return 'SESSION_MOVED'

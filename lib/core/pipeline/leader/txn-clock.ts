@@ -3,15 +3,16 @@
  * - A forward jump of more than AHEAD_MS against the monotonic clock is logged and ignored, since txn times could not
  *   follow a later correction back.
  * - If the jump persists for TRUSTED_AFTER_MS, it is accepted: the machine slept, or the clock was corrected.
+ *   A time that most members' clocks agree on is accepted at once.
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
- * Leases and expiry never use the wall clock.
+ * Leases and sessions never use the wall clock.
  */
 import type { Now } from '../../input.js'
 
 /** @internal */
 export const AHEAD_MS = 3_600_000
 /** @internal */
-export const TRUSTED_AFTER_MS = 600_000
+export const TRUSTED_AFTER_MS = 10_000
 
 export class TxnClock {
   readonly #report: (level: 'info' | 'warn', message: string) => void
@@ -28,19 +29,21 @@ export class TxnClock {
   }
 
   next(now: Now): number {
-    this.#last = Math.max(this.#last, this.#trusted(now))
+    this.#last = Math.max(this.#last, this.trusted(now))
     return this.#last
   }
 
-  #trusted(now: Now): number {
+  /** Notices a jump between txns too, so that its warning and its wait do not begin with the next write. */
+  trusted(now: Now): number {
     const expected = Math.floor(this.#anchor.wall + now.monotonic - this.#anchor.monotonic)
     const ahead = now.wall - expected
-    if (ahead > AHEAD_MS) {
+    if (ahead > AHEAD_MS && now.correctionMs === undefined) {
       if (this.#aheadSince === undefined) {
         this.#aheadSince = now.monotonic
         this.#report(
           'warn',
-          `the wall clock is ${ahead} ms ahead of where it was; transaction times ignore the jump for ${TRUSTED_AFTER_MS} ms`,
+          `the wall clock is ${ahead} ms ahead of where it was; transaction times ignore the jump for ` +
+            `${TRUSTED_AFTER_MS} ms. If the clock is wrong, entries of shared maps then expire early`,
         )
       }
       if (now.monotonic - this.#aheadSince < TRUSTED_AFTER_MS) return expected

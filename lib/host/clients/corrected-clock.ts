@@ -1,0 +1,50 @@
+/** The clock of a member's clients. Its wall time is the machine's, unless most members outvote that (C32). */
+import type { Clock } from '../../platform/clock.js'
+import { attachBusNetwork, busNetworkOf } from '../../platform/transport/bus-network.js'
+
+export interface CorrectedClock extends Omit<Clock, 'afterLoop' | 'takeStall'> {
+  /** For a time that other code compares with `Date.now()`. */
+  machineWall(): number
+}
+
+/** A wall clock that has moved by this much against the monotonic one has stepped. */
+const STEP_MS = 1000
+
+export function correctedClock(clock: Omit<CorrectedClock, 'machineWall'>, wall: () => number): CorrectedClock {
+  const corrected: CorrectedClock = {
+    wall,
+    machineWall: () => clock.wall(),
+    now: () => clock.now(),
+    schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
+    ...(clock.scheduleCoarse && { scheduleCoarse: clock.scheduleCoarse.bind(clock) }),
+    ...(clock.onStall && { onStall: clock.onStall.bind(clock) }),
+    ...(clock.waiting && { waiting: clock.waiting.bind(clock) }),
+  }
+  const network = busNetworkOf(clock)
+  if (network !== undefined) attachBusNetwork(corrected, network)
+  return corrected
+}
+
+/** Detects a step of the wall clock at the first reading after it, so that no reading has a stale correction. */
+export class StepDetector {
+  readonly #clock: Pick<Clock, 'now'>
+  #checkedWall: number
+  /** The wall clock minus the monotonic one, at the last step. */
+  #offsetMs: number
+
+  constructor(clock: Pick<Clock, 'now' | 'wall'>) {
+    this.#clock = clock
+    this.#checkedWall = clock.wall()
+    this.#offsetMs = this.#checkedWall - clock.now()
+  }
+
+  /** True once for each step. Without `now`, it reads the monotonic clock about once a second. */
+  hasStepped(wall: number, now?: number): boolean {
+    if (now === undefined && wall >= this.#checkedWall && wall < this.#checkedWall + STEP_MS) return false
+    this.#checkedWall = wall
+    const offsetMs = wall - (now ?? this.#clock.now())
+    if (Math.abs(offsetMs - this.#offsetMs) < STEP_MS) return false
+    this.#offsetMs = offsetMs
+    return true
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * The time of this member: its machine's wall clock, unless most clocks agree on another time (C32).
+ * - Linked members exchange their machines' clocks at the start of a link, at a step, and once a minute. It has no timer.
+ * - A reading needs a round trip, and counts as the nearest time that this allows. So no delay outvotes a right clock.
+ * - A majority needs three clocks. Members on one node are one clock.
+ * - Without a majority of its own links, a member follows a clock that was recently part of one.
+ * - An outvoted clock stays outvoted while fewer clocks are left, unless they all contradict the majority's time.
+ * An offset is a wall clock minus this member's monotonic clock, so a step of this machine's clock changes only its own.
+ */
+import type { Now } from '../../core/input.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Clock } from '../../platform/clock.js'
+import { type ClockFrame, encodeReportFrame, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
+import { StepDetector } from '../clients/corrected-clock.js'
+import type { Link } from '../links/link.js'
+
+type ClockLink = Pick<Link, 'peer' | 'protocolHighest' | 'sendFrame'>
+
+interface MajorityClockDependencies {
+  readonly id: PeerId
+  readonly clock: Pick<Clock, 'now' | 'wall'>
+  readonly links: () => readonly ClockLink[]
+  readonly nodeOf: (peer: PeerId) => string | undefined
+}
+
+interface Reading {
+  readonly peer: PeerId
+  readonly at: number
+  readonly offsetMs: number
+  inMajority: boolean
+}
+
+/** Clocks agree if they differ by at most this much. */
+const AGREE_MS = 30_000
+const REFRESH_MS = 60_000
+/** A slower exchange is too inexact, and is repeated. */
+const ROUND_TRIP_MS_MAX = 5000
+/** For so long a clock still speaks for a majority whose other members have left, as in a restart. */
+const MAJORITY_KEPT_MS = 600_000
+
+const agree = (one: number, other: number): boolean => Math.abs(one - other) <= AGREE_MS
+
+export class MajorityClock {
+  readonly #dependencies: MajorityClockDependencies
+  readonly #steps: StepDetector
+  readonly #readings = new WeakMap<ClockLink, Reading>()
+  /** The last majority that this member has counted itself. */
+  #majority: { readonly offsetMs: number; readonly until: number } | undefined
+  /** This machine's offset at the last vote. */
+  #ownMs = 0
+  /** What the last vote adds to this machine's clock. Undefined without a majority. */
+  #correctionMs: number | undefined
+  #refreshAt: number
+  #listener: ((correctionMs: number) => void) | undefined
+
+  constructor(dependencies: MajorityClockDependencies) {
+    this.#dependencies = dependencies
+    this.#steps = new StepDetector(dependencies.clock)
+    this.#refreshAt = dependencies.clock.now() + REFRESH_MS
+  }
+
+  wall(monotonic?: number): number {
+    const wall = this.#dependencies.clock.wall()
+    if (this.#steps.hasStepped(wall, monotonic)) {
+      this.#vote()
+      for (const link of this.#dependencies.links()) this.#ask(link)
+    }
+    return wall + (this.#correctionMs ?? 0)
+  }
+
+  /** The time for a batch of the core. */
+  now(monotonic: number): Now {
+    if (monotonic >= this.#refreshAt) {
+      this.#refreshAt = monotonic + REFRESH_MS
+      for (const link of this.#dependencies.links()) this.refresh(link)
+    }
+    return { monotonic, wall: this.wall(monotonic), correctionMs: this.#correctionMs }
+  }
+
+  /** Sets the one listener, which gets the correction at once and after each vote. */
+  onVote(listener: (correctionMs: number) => void): void {
+    this.#listener = listener
+    listener(this.#correctionMs ?? 0)
+  }
+
+  /** One exchange gives both sides a reading, so only the lower id begins it. */
+  refresh(link: ClockLink): void {
+    if (this.#dependencies.id < link.peer) this.#ask(link)
+  }
+
+  received(link: ClockLink, { wall, ask, answers, inMajority = false }: ClockFrame): void {
+    const { clock } = this.#dependencies
+    const now = clock.now()
+    if (ask !== undefined) this.#send(link, { answers: ask, ...(answers === undefined && { ask: Math.floor(now) }) })
+    if (answers === undefined) return
+    if (now - answers > ROUND_TRIP_MS_MAX) return this.#ask(link)
+    const offsetMs = Math.min(Math.max(clock.wall() - now, wall - now), wall - answers)
+    this.#readings.set(link, { peer: link.peer, at: now, offsetMs, inMajority })
+    this.#vote()
+  }
+
+  /** Names this machine's clock if it is outvoted, or the clocks that disagree with it without a majority. */
+  get cause(): HealthCause | undefined {
+    this.wall()
+    const own = `the clock of peer ${this.#dependencies.id}`
+    if (this.#correctionMs) {
+      const message = `${own} is ${describe(-this.#correctionMs)} most members' clocks, so this peer uses their time`
+      return { ...warningCause('time-ahead', message), next: "Check this machine's time service" }
+    }
+    const others = this.#linked().filter(({ offsetMs }) => !agree(offsetMs, this.#ownMs))
+    if (this.#correctionMs === 0 || others.length === 0) return undefined
+    const differences = others.map(({ peer, offsetMs }) => `${describe(this.#ownMs - offsetMs)} that of peer ${peer}`)
+    const message = `${own} is ${differences.join(', and ')}. No majority decides, so entries may expire early or late`
+    return { ...warningCause('time-ahead', message), next: 'Check the time service of these machines' }
+  }
+
+  #ask(link: ClockLink): void {
+    this.#send(link, { ask: Math.floor(this.#dependencies.clock.now()) })
+  }
+
+  #send(link: ClockLink, fields: Pick<ClockFrame, 'ask' | 'answers'>): void {
+    if (link.protocolHighest < REPORTS_SINCE) return
+    const { clock } = this.#dependencies
+    const [now, wall, majority] = [clock.now(), Math.floor(clock.wall()), this.#majority]
+    const inMajority = majority !== undefined && now < majority.until && agree(wall - now, majority.offsetMs)
+    link.sendFrame(encodeReportFrame({ clock: { wall, ...fields, ...(inMajority && { inMajority }) } }))
+  }
+
+  #linked(): Reading[] {
+    return this.#dependencies.links().flatMap(link => this.#readings.get(link) ?? [])
+  }
+
+  /** The newest reading of each other node. A member whose node is unknown shares it with no other. */
+  #otherClocks(): Reading[] {
+    const { id, nodeOf } = this.#dependencies
+    const readings = this.#linked().sort((a, b) => a.at - b.at)
+    const byNode = new Map(readings.map(reading => [nodeOf(reading.peer) ?? reading.peer, reading]))
+    byNode.delete(nodeOf(id) ?? id)
+    return [...byNode.values()]
+  }
+
+  #vote(): void {
+    const { clock } = this.#dependencies
+    const now = clock.now()
+    const [ownMs, others] = [clock.wall() - now, this.#otherClocks()]
+    const majorityMs = majorityOf([ownMs, ...others.map(({ offsetMs }) => offsetMs)])
+    if (majorityMs !== undefined) {
+      this.#majority = { offsetMs: majorityMs, until: now + MAJORITY_KEPT_MS }
+      for (const reading of others) reading.inMajority = agree(reading.offsetMs, majorityMs)
+    }
+    const agreedMs = majorityMs ?? others.find(({ inMajority }) => inMajority)?.offsetMs ?? this.#keptMs(ownMs, others)
+    this.#ownMs = ownMs
+    if (agreedMs === undefined) this.#correctionMs = undefined
+    else this.#correctionMs = agree(ownMs, agreedMs) ? 0 : Math.round(agreedMs - ownMs)
+    this.#listener?.(this.#correctionMs ?? 0)
+  }
+
+  /** The offset that has outvoted this clock, while it holds. A lone member trusts its clock again once that is set. */
+  #keptMs(ownMs: number, others: readonly Reading[]): number | undefined {
+    if (!this.#correctionMs) return undefined
+    const formerMs = this.#ownMs + this.#correctionMs
+    if (others.length > 0) return others.find(({ offsetMs }) => agree(offsetMs, formerMs))?.offsetMs
+    return agree(ownMs, this.#ownMs) ? formerMs : undefined
+  }
+}
+
+/** The median, if most offsets agree with it. */
+function majorityOf(offsets: number[]): number | undefined {
+  if (offsets.length < 3) return undefined
+  const median = offsets.sort((a, b) => a - b)[offsets.length >> 1]!
+  return 2 * offsets.filter(each => agree(each, median)).length > offsets.length ? median : undefined
+}
+
+function describe(aheadMs: number): string {
+  return `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+}

@@ -1,0 +1,61 @@
+import { expect } from 'chai'
+import { MajorityClock } from '../../../../lib/host/members/majority-clock.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { type ClockFrame, decodeReportFrame, REPORTS_SINCE } from '../../../../lib/platform/transport/report-frame.js'
+
+const HOUR = 3_600_000
+
+/** Member 1, with links to the others. @param nodes by id from 1 */
+function member(nodes: readonly (string | undefined)[], protocolHighest = REPORTS_SINCE) {
+  const state = { now: 0, sent: [] as ClockFrame[] }
+  const clock = { now: () => state.now, wall: () => 100 * HOUR + state.now }
+  const sendFrame = (frame: Uint8Array) => void state.sent.push(decodeReportFrame(frame)!.clock!)
+  const links = nodes.slice(1).map((_, at) => ({ peer: (at + 2) as PeerId, protocolHighest, sendFrame }))
+  const time = new MajorityClock({ id: 1 as PeerId, clock, links: () => links, nodeOf: peer => nodes[peer - 1] })
+  /** The other members answer with clocks that are ahead by so much. Returns the correction. */
+  const hear = (aheadMs: readonly number[], roundTripMs = 0): number => {
+    const [answers, wall] = [state.now, clock.wall()]
+    state.now += roundTripMs
+    for (const [at, ms] of aheadMs.entries()) time.received(links[at]!, { wall: wall + ms, answers })
+    return time.wall() - clock.wall()
+  }
+  return { state, time, hear }
+}
+
+describe('the vote of clocks', () => {
+  it('C32: counts the members of one node as one clock', () => {
+    expect(member(['a', 'b', 'b']).hear([HOUR, HOUR])).to.equal(0)
+    expect(member(['a', 'b', 'b', 'b', 'c']).hear([HOUR, HOUR, HOUR, 0])).to.equal(0)
+    expect(member(['a', 'a', 'a', 'b', 'c']).hear([0, 0, HOUR, HOUR])).to.equal(HOUR)
+    expect(member([undefined, undefined, undefined]).hear([HOUR, HOUR])).to.equal(HOUR)
+  })
+
+  it('has no majority in a tie', () => {
+    expect(member(['a', 'b', 'c', 'd']).hear([0, HOUR, HOUR])).to.equal(0)
+  })
+
+  it('takes the nearest time that the round trip allows', () => {
+    expect(member(['a', 'b', 'c']).hear([-28_000, -28_000], 4000)).to.equal(0)
+    expect(member(['a', 'b', 'c']).hear([-HOUR, -HOUR], 4000)).to.equal(-HOUR)
+    expect(member(['a', 'b', 'c']).hear([HOUR, HOUR], 4000)).to.equal(HOUR - 4000)
+  })
+
+  it('asks again after a slow round trip', () => {
+    const { hear, state } = member(['a', 'b', 'c'])
+    expect([hear([HOUR, HOUR], 60_000), state.sent.map(({ ask }) => ask)]).to.deep.equal([0, [60_000, 60_000]])
+  })
+
+  it("reports the machine's clock while that is outvoted, and only once a minute", () => {
+    const { hear, state, time } = member(['a', 'b', 'c'])
+    hear([HOUR, HOUR])
+    for (; state.now <= 100_000; state.now += 1000) time.now(state.now)
+    expect(state.sent).to.deep.equal(Array(2).fill({ wall: 100 * HOUR + 60_000, ask: 60_000 }))
+  })
+
+  it('sends nothing to a member whose protocol has no reports', () => {
+    const { state, time } = member(['a', 'b'], REPORTS_SINCE - 1)
+    state.now = HOUR
+    time.now(HOUR)
+    expect(state.sent).to.deep.equal([])
+  })
+})
