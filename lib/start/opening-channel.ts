@@ -8,12 +8,13 @@
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
 import { afterStale, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
 import type { ChannelHistory } from '../client/channel/znode-history.js'
+import { correctedClock } from '../host/clients/corrected-clock.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause } from '../model/health-causes.js'
-import type { ClientClock } from '../platform/clock.js'
+import type { ClientClock, Clock } from '../platform/clock.js'
 import { queueMicrotask } from '../platform/timers.js'
 
-type Given = Pick<Channel, 'clock' | 'dataBytesMax' | 'warn'>
+type Given = Pick<Channel, 'dataBytesMax' | 'warn'> & { readonly clock: Clock }
 
 export class OpeningChannel implements Channel {
   readonly expiresWithLease = true
@@ -30,10 +31,13 @@ export class OpeningChannel implements Channel {
   /** The session comes first, so its leases abort before any code of the application sees a stale feed. */
   readonly #onReset = new Set<() => void>()
   #opened: Channel | undefined
+  /** That of the last peer, which may have outvoted the machine's. */
+  #wallClock: ClientClock & Partial<Clock>
   #isSettled = false
 
   constructor({ clock, dataBytesMax, warn }: Given, keepsHistory: boolean) {
-    this.clock = clock
+    this.#wallClock = clock
+    this.clock = correctedClock(clock, () => this.#wallClock.wall!())
     this.dataBytesMax = dataBytesMax
     this.warn = warn
     const history = (): ChannelHistory => {
@@ -49,9 +53,10 @@ export class OpeningChannel implements Channel {
         }
   }
 
-  /** @param opened the channel of the peer, with the same clock. Undefined if the peer will not open. */
+  /** @param opened the channel of the peer, with the same monotonic clock. Undefined if the peer will not open. */
   settle(opened: Channel | undefined): void {
     this.#opened = opened
+    this.#wallClock = opened?.clock ?? this.#wallClock
     this.#isSettled = true
     for (const resume of [...this.#waiting]) resume()
   }
