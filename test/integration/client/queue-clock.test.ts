@@ -1,4 +1,5 @@
 import { expect } from 'chai'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, text } from '../../../lib/index.js'
 import { Queue, Schedule } from '../../../lib/recipes/index.js'
 import { type Machine, World } from '../../support/peers/movable-peers.js'
@@ -35,6 +36,8 @@ describe('recipes after the clocks were ahead', () => {
     all = await world.three(0, { tickMs: 2000 })
     zk = await world.of(all[0]!.peer.client({ codec: text }))
     step(AHEAD_MS)
+    // Each member doubts its own step until it has heard the other clocks.
+    await world.pass(2000)
   })
 
   it('K5: end each delay after its length, whenever it was written', async () => {
@@ -63,7 +66,10 @@ describe('recipes after the clocks were ahead', () => {
       const follower = all.find(({ peer }) => peer.status.role === 'following')!
       for (const { process } of all) if (process !== follower.process) process.stepWall(-AHEAD_MS)
       await world.pass(100_000)
-      ahead = new Queue(await world.of(follower.peer.client({ codec: text })), '/queue')
+      const client = await world.of(follower.peer.client({ codec: text }))
+      // As over `connect()`, where no majority corrects the clock.
+      Object.assign(internalsOf(client), { clock: follower.process.clock })
+      ahead = new Queue(client, '/queue')
       zk = await world.of(all.find(machine => machine !== follower)!.peer.client({ codec: text }))
       delayedAt = world.time.now()
     })

@@ -174,6 +174,8 @@ function causes(probeTimeoutMs: number): void {
   it("name a time of the ensemble that is ahead of the machine's clock, until the clock reaches it", async () => {
     const zk = await world.of(one.peer.client())
     for (const { process } of all) process.stepWall(100_000)
+    // Each member doubts its own step until it has heard the other clocks.
+    await world.pass(1000)
     await world.of(zk.create('/written-ahead'))
     await world.pass(1000)
     expect(causesOf(one)).not.to.include('time-ahead')

@@ -1,8 +1,10 @@
 /** Which time each member uses, when clocks are wrong and when they only seem so. */
 import { expect } from 'chai'
+import type { Options } from 'express-rate-limit'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { openMap } from '../../../lib/client/shared/open-shared.js'
 import type { MajorityClock } from '../../../lib/host/members/majority-clock.js'
+import { VivariumStore } from '../../../lib/integrations/express-rate-limit/index.js'
 import { busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
 import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
@@ -108,6 +110,14 @@ describe('the time of a member', function () {
       await script.of(script.peer(1).start())
       script.reached('the member with that clock leads', script.leader.id === 3)
       await script.soon('C32', 'it is deleted', () => script.chain.now('/token') === undefined, 70_000)
+    })
+
+    it("gives Express a reset time by the machine's clock, from which it subtracts Date.now()", async () => {
+      await begin([0, 0, 2 * HOUR])
+      const store = new VivariumStore(await script.client(script.peer(3)), '/limits')
+      store.init({ limit: 2, windowMs: MINUTE } as Options)
+      const { resetTime } = await script.of(store.increment('ada'))
+      expect(resetTime!.getTime() - script.peer(3).process!.clock.wall()).to.be.within(0, MINUTE + 1000)
     })
 
     it('leaves a client the network of its process', async () => {
