@@ -1,11 +1,11 @@
 /**
  * The time of this member: its machine's wall clock, unless most clocks agree on another time (C32).
- * - Linked members exchange their machines' clocks at the start of a link, at a step, and once a minute. It has no timer.
+ * - Linked members exchange their machines' clocks when they link, at a step, and once a minute. That needs no timer.
  * - A reading needs a round trip, and counts as the nearest time that this allows. So no delay outvotes a right clock.
  * - A majority needs three clocks. Members on one node are one clock.
  * - Without a majority of its own links, a member follows a clock that was recently part of one.
  * - An outvoted clock stays outvoted while fewer clocks are left, unless they all contradict the majority's time.
- * An offset is a wall clock minus this member's monotonic clock, so a step of this machine's clock changes only its own.
+ * An offset is a wall clock minus this member's monotonic clock. A step of this machine changes only its own offset.
  */
 import type { Now } from '../../core/input.js'
 import { type HealthCause, warningCause } from '../../model/health-causes.js'

@@ -100,15 +100,28 @@ describe('the time of a member', function () {
       expect([script.peer(3).host!.links.all.length, errors()]).to.deep.equal([1, [0, 0, 0]])
     })
 
-    it('C32: gives a TTL znode its age after a restart with a clock that is behind', async () => {
+    /** Creates a TTL znode of ten minutes, and stops all members. Member 3 then leads with a clock that is behind. */
+    async function restartWithToken(afterMs: number): Promise<void> {
       await begin([0, 0, -2 * HOUR])
       await script.of((await script.client(script.leader)).create('/token', '', { ttl: 10 * MINUTE }))
       for (const peer of script.peers) peer.crash(false)
-      await script.pass(HOUR)
+      await script.pass(afterMs)
       await script.of(Promise.all([2, 3].map(id => script.peer(id).start())))
       await script.serving()
       await script.of(script.peer(1).start())
       script.reached('the member with that clock leads', script.leader.id === 3)
+    }
+
+    it('C10: ends no TTL znode when all clocks step', async () => {
+      await restartWithToken(1000)
+      await script.pass(5000)
+      step(HOUR, 1, 2, 3)
+      await script.pass(2 * MINUTE)
+      script.demand('C10', 'it exists', script.chain.now('/token') !== undefined)
+    })
+
+    it('C32: gives a TTL znode its age after a restart with a clock that is behind', async () => {
+      await restartWithToken(HOUR)
       await script.soon('C32', 'it is deleted', () => script.chain.now('/token') === undefined, 70_000)
     })
 

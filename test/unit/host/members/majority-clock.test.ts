@@ -7,8 +7,8 @@ const HOUR = 3_600_000
 
 /** Member 1, with links to the others. @param nodes by id from 1 */
 function member(nodes: readonly (string | undefined)[], protocolHighest = REPORTS_SINCE) {
-  const state = { now: 0, sent: [] as ClockFrame[] }
-  const clock = { now: () => state.now, wall: () => 100 * HOUR + state.now }
+  const state = { now: 0, aheadMs: 0, sent: [] as ClockFrame[] }
+  const clock = { now: () => state.now, wall: () => 100 * HOUR + state.now + state.aheadMs }
   const sendFrame = (frame: Uint8Array) => void state.sent.push(decodeReportFrame(frame)!.clock!)
   const links = nodes.slice(1).map((_, at) => ({ peer: (at + 2) as PeerId, protocolHighest, sendFrame }))
   const time = new MajorityClock({ id: 1 as PeerId, clock, links: () => links, nodeOf: peer => nodes[peer - 1] })
@@ -19,7 +19,7 @@ function member(nodes: readonly (string | undefined)[], protocolHighest = REPORT
     for (const [at, ms] of aheadMs.entries()) time.received(links[at]!, { wall: wall + ms, answers })
     return time.wall() - clock.wall()
   }
-  return { state, time, hear }
+  return { state, time, hear, links }
 }
 
 describe('the vote of clocks', () => {
@@ -32,6 +32,14 @@ describe('the vote of clocks', () => {
 
   it('has no majority in a tie', () => {
     expect(member(['a', 'b', 'c', 'd']).hear([0, HOUR, HOUR])).to.equal(0)
+  })
+
+  it('C32: outvotes a step by the one clock that is left of a majority, and then claims no majority itself', () => {
+    const { hear, state, time, links } = member(['a', 'b', 'c'])
+    hear([0, 0])
+    links.pop()
+    state.aheadMs = HOUR
+    expect([time.wall(), state.sent]).to.deep.equal([100 * HOUR, [{ wall: 101 * HOUR, ask: 0 }]])
   })
 
   it('takes the nearest time that the round trip allows', () => {
