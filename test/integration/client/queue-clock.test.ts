@@ -1,5 +1,4 @@
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, text } from '../../../lib/index.js'
 import { Queue, Schedule } from '../../../lib/recipes/index.js'
 import { type Machine, World } from '../../support/peers/movable-peers.js'
@@ -67,8 +66,7 @@ describe('recipes after the clocks were ahead', () => {
       for (const { process } of all) if (process !== follower.process) process.stepWall(-AHEAD_MS)
       await world.pass(100_000)
       const client = await world.of(follower.peer.client({ codec: text }))
-      // As over `connect()`, where no majority corrects the clock.
-      Object.assign(internalsOf(client), { clock: follower.process.clock })
+      follower.useOwnClock(client)
       ahead = new Queue(client, '/queue')
       zk = await world.of(all.find(machine => machine !== follower)!.peer.client({ codec: text }))
       delayedAt = world.time.now()

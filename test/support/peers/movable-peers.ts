@@ -1,5 +1,6 @@
 /** Real peers on virtual time. A test chooses the address, the list and the seeds of each start. */
 import { expect } from 'chai'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { PeerCore } from '../../../lib/core/peer.js'
 import { healthSignals } from '../../../lib/host/links/health-signals.js'
 import { submitChange } from '../../../lib/host/members/member-changes.js'
@@ -9,7 +10,7 @@ import { OpenedPeer } from '../../../lib/host/peer.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
 import { healthLog } from '../../../lib/host/status/health-log.js'
-import type { PeerId, PeerOptions } from '../../../lib/index.js'
+import type { Client, PeerId, PeerOptions } from '../../../lib/index.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualDisk } from '../../../lib/testing/virtual/virtual-disk.js'
@@ -178,6 +179,11 @@ export class Machine {
   async logHealth(): Promise<void> {
     const { host } = this
     await Promise.all([healthLog(host), healthSignals(host)].map(each => host.openEndpoint(each)))
+  }
+
+  /** The client gets this machine's clock, which no majority corrects, as over `connect()`. */
+  useOwnClock(client: Client<string>): void {
+    Object.assign(internalsOf(client), { clock: this.process.clock })
   }
 
   /** Calls back at each change of its state, before `status$` emits. */
