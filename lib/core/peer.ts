@@ -271,6 +271,7 @@ export class PeerCore {
     const now = this.#now
     switch (input.kind) {
       case 'tick':
+        this.#service.leaderRequests?.noteClock(this.#now)
         this.#applicable = this.#options.applyAtOnce
         this.#nextBatchAt = Number.POSITIVE_INFINITY
         return

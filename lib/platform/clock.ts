@@ -44,6 +44,13 @@ export interface Clock extends ClientClock {
 /** The monotonic clocks of macOS and Windows keep running while the machine sleeps. */
 const countsSleep = process.platform !== 'linux'
 
+const systemClocks = new WeakSet<object>()
+
+/** Equal for the system clocks of one thread, which all read one `Date`. Undefined for any other clock. */
+export function sourceOf(clock: object): string | undefined {
+  return systemClocks.has(clock) ? `${process.pid} ${performance.timeOrigin}` : undefined
+}
+
 /** @example const clock = systemClock(); const cancel = clock.schedule(100, () => …) */
 export function systemClock(): Clock {
   const clock = new SuspendAwareClock({
@@ -55,7 +62,7 @@ export function systemClock(): Clock {
       return () => clearTimeout(timer)
     },
   })
-  return {
+  const system: Clock = {
     now: () => clock.now(),
     wall: () => Date.now(),
     schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
@@ -66,4 +73,6 @@ export function systemClock(): Clock {
     takeStall: () => clock.takeStall(),
     onStall: listener => clock.onStall(listener),
   }
+  systemClocks.add(system)
+  return system
 }

@@ -39,6 +39,8 @@ export class Sweeper {
   readonly #mirror: Mirror<unknown>
   readonly #rule: ExpiryRule
   readonly #usualWaitMs: number
+  /** A member that has just started may not have heard the majority of clocks yet, and a deletion is final. */
+  readonly #firstSweepAt: number
   readonly #stopped = new AbortController()
   /** By name, the time at which the znode in the mirror has expired. */
   readonly #expired = new Map<string, number>()
@@ -56,6 +58,7 @@ export class Sweeper {
     this.#mirror = mirror
     this.#rule = rule
     this.#usualWaitMs = usualWaitMs
+    this.#firstSweepAt = this.#internals.clock.now() + usualWaitMs / 2
   }
 
   /** Must follow each change of an entry. @param time when it has expired, or NEVER if it has not */
@@ -86,7 +89,7 @@ export class Sweeper {
     if (this.#isSweeping || (this.#next !== undefined && !isUrgent) || this.#stopped.signal.aborted) return
     const { clock, random } = this.#internals
     const meanMs = this.#isRefused ? WAITS_MS.refused : isUrgent ? WAITS_MS.many : this.#usualWaitMs
-    const ms = meanMs / 2 + jitter(meanMs, random)
+    const ms = Math.max(meanMs / 2, this.#firstSweepAt - clock.now()) + jitter(meanMs, random)
     if (this.#next !== undefined && this.#next.at <= clock.now() + ms) return
     this.#next?.cancel()
     this.#next = { at: clock.now() + ms, cancel: clock.schedule(ms, () => void this.#run()) }

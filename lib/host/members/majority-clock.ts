@@ -1,8 +1,8 @@
 /**
  * The time of this member: its machine's wall clock, unless most clocks agree on another time (C32).
- * - Linked members exchange their machines' clocks when they link, at a step, and once a minute. That needs no timer.
+ * - Linked members exchange their machines' clocks when they link, at a step, and every five minutes, without a timer.
  * - A reading needs a round trip, and counts as the nearest time that this allows. So no delay outvotes a right clock.
- * - A majority needs three clocks. Members on one node are one clock.
+ * - A majority needs three clocks. Members on one node, or in one thread, are one clock.
  * - Without a majority of its own links, a member follows a clock that was recently part of one.
  * - An outvoted clock stays outvoted while fewer clocks are left, unless they all contradict the majority's time.
  * An offset is a wall clock minus this member's monotonic clock. A step of this machine changes only its own offset.
@@ -10,7 +10,7 @@
 import type { Now } from '../../core/input.js'
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-import type { Clock } from '../../platform/clock.js'
+import { type Clock, sourceOf } from '../../platform/clock.js'
 import { type ClockFrame, encodeReportFrame, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
 import { StepDetector } from '../clients/corrected-clock.js'
 import type { Link } from '../links/link.js'
@@ -26,6 +26,7 @@ interface MajorityClockDependencies {
 
 interface Reading {
   readonly peer: PeerId
+  readonly source: string | undefined
   readonly at: number
   readonly offsetMs: number
   inMajority: boolean
@@ -33,7 +34,7 @@ interface Reading {
 
 /** Clocks agree if they differ by at most this much. */
 const AGREE_MS = 30_000
-const REFRESH_MS = 60_000
+const REFRESH_MS = 300_000
 /** A slower exchange is too inexact, and is repeated. */
 const ROUND_TRIP_MS_MAX = 5000
 /** For so long a clock still speaks for a majority whose other members have left, as in a restart. */
@@ -45,6 +46,7 @@ export class MajorityClock {
   readonly #dependencies: MajorityClockDependencies
   readonly #steps: StepDetector
   readonly #readings = new WeakMap<ClockLink, Reading>()
+  readonly #repeatedAt = new WeakMap<ClockLink, number>()
   /** The last majority that this member has counted itself. */
   #majority: { readonly offsetMs: number; readonly until: number } | undefined
   /** This machine's offset at the last vote. */
@@ -89,14 +91,14 @@ export class MajorityClock {
     if (this.#dependencies.id < link.peer) this.#ask(link)
   }
 
-  received(link: ClockLink, { wall, ask, answers, inMajority = false }: ClockFrame): void {
+  received(link: ClockLink, { wall, ask, answers, source, inMajority = false }: ClockFrame): void {
     const { clock } = this.#dependencies
     const now = clock.now()
     if (ask !== undefined) this.#send(link, { answers: ask, ...(answers === undefined && { ask: Math.floor(now) }) })
     if (answers === undefined) return
-    if (now - answers > ROUND_TRIP_MS_MAX) return this.#ask(link)
+    if (now - answers > ROUND_TRIP_MS_MAX) return this.#repeat(link, now)
     const offsetMs = Math.min(Math.max(clock.wall() - now, wall - now), wall - answers)
-    this.#readings.set(link, { peer: link.peer, at: now, offsetMs, inMajority })
+    this.#readings.set(link, { peer: link.peer, source, at: now, offsetMs, inMajority })
     this.#vote()
   }
 
@@ -115,6 +117,13 @@ export class MajorityClock {
     return { ...warningCause('time-ahead', message), next: 'Check the time service of these machines' }
   }
 
+  /** Both ends get a slow answer from each exchange. Without this bound, their repeats would multiply. */
+  #repeat(link: ClockLink, now: number): void {
+    if (now < (this.#repeatedAt.get(link) ?? -REFRESH_MS) + REFRESH_MS) return
+    this.#repeatedAt.set(link, now)
+    this.#ask(link)
+  }
+
   #ask(link: ClockLink): void {
     this.#send(link, { ask: Math.floor(this.#dependencies.clock.now()) })
   }
@@ -124,7 +133,10 @@ export class MajorityClock {
     const { clock } = this.#dependencies
     const [now, wall, majority] = [clock.now(), Math.floor(clock.wall()), this.#majority]
     const inMajority = majority !== undefined && now < majority.until && agree(wall - now, majority.offsetMs)
-    link.sendFrame(encodeReportFrame({ clock: { wall, ...fields, ...(inMajority && { inMajority }) } }))
+    const source = sourceOf(clock)
+    link.sendFrame(
+      encodeReportFrame({ clock: { wall, ...fields, ...(inMajority && { inMajority }), ...(source && { source }) } }),
+    )
   }
 
   #linked(): Reading[] {
@@ -133,9 +145,12 @@ export class MajorityClock {
 
   /** The newest reading of each other node. A member whose node is unknown shares it with no other. */
   #otherClocks(): Reading[] {
-    const { id, nodeOf } = this.#dependencies
-    const readings = this.#linked().sort((a, b) => a.at - b.at)
-    const byNode = new Map(readings.map(reading => [nodeOf(reading.peer) ?? reading.peer, reading]))
+    const { id, clock, nodeOf } = this.#dependencies
+    const isOther = ({ source }: Reading) => source === undefined || source !== sourceOf(clock)
+    const readings = this.#linked()
+      .filter(isOther)
+      .sort((a, b) => a.at - b.at)
+    const byNode = new Map(readings.map(reading => [nodeOf(reading.peer) ?? reading.source ?? reading.peer, reading]))
     byNode.delete(nodeOf(id) ?? id)
     return [...byNode.values()]
   }
@@ -146,8 +161,12 @@ export class MajorityClock {
     const [ownMs, others] = [clock.wall() - now, this.#otherClocks()]
     const majorityMs = majorityOf([ownMs, ...others.map(({ offsetMs }) => offsetMs)])
     if (majorityMs !== undefined) {
+      const isFirst = this.#majority === undefined || now >= this.#majority.until
       this.#majority = { offsetMs: majorityMs, until: now + MAJORITY_KEPT_MS }
       for (const reading of others) reading.inMajority = agree(reading.offsetMs, majorityMs)
+      // An outvoted observer may have no other link by which it learns of the majority.
+      for (const link of isFirst ? this.#dependencies.links() : [])
+        if (!agree(this.#readings.get(link)?.offsetMs ?? majorityMs, majorityMs)) this.#ask(link)
     }
     const agreedMs = majorityMs ?? others.find(({ inMajority }) => inMajority)?.offsetMs ?? this.#keptMs(ownMs, others)
     this.#ownMs = ownMs

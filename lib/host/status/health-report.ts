@@ -189,7 +189,7 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
     yield* host.memberOptions.causes
     const [ofClocks, aheadMs] = [time.cause, host.core.replica.time - time.wall()]
     if (ofClocks !== undefined) yield ofClocks
-    else if (aheadMs > TIME_AHEAD_MS_MAX) {
+    if (aheadMs > TIME_AHEAD_MS_MAX) {
       const ahead = `the ensemble's time is ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`
       yield warningCause('time-ahead', `${ahead}. ctime and mtime advance when the leader's clock reaches it`)
     }

@@ -44,6 +44,8 @@ export interface ClockFrame {
   readonly answers?: number
   /** The sender has recently counted a majority that agrees with `wall`. */
   readonly inMajority?: boolean
+  /** Equal for members that run in one thread, and so read one clock. */
+  readonly source?: string
 }
 
 /** The ids of the secrets that the sender accepts. The leader of `epoch` adds those of all members. */
@@ -94,7 +96,7 @@ function hasFrameShape(value: unknown): value is ReportFrame {
 
 function isClock(value: unknown): boolean {
   const [isTime, inMajority] = [Number.isSafeInteger, (flag: unknown) => typeof flag === 'boolean']
-  return hasShape(value, { wall: isTime }, { ask: isTime, answers: isTime, inMajority })
+  return hasShape(value, { wall: isTime }, { ask: isTime, answers: isTime, inMajority, source: isText })
 }
 
 function isSecrets(value: unknown): boolean {

@@ -24,6 +24,7 @@ describe("the golden frames of a member's clock", () => {
       ['{"wall":1800000000000,"ask":5}', { wall: 1_800_000_000_000, ask: 5 }],
       ['{"wall":1,"answers":5,"ask":70,"inMajority":true}', { wall: 1, answers: 5, ask: 70, inMajority: true }],
       ['{"wall":2,"answers":70}', { wall: 2, answers: 70 }],
+      ['{"wall":2,"ask":9,"source":"1 1800000000000.5"}', { wall: 2, ask: 9, source: '1 1800000000000.5' }],
     ] as const) {
       const frame = frameOf(`{"clock":${json}}`)
       expect(decodeReportFrame(frame)).to.eql({ clock })

@@ -94,10 +94,33 @@ describe('the time of a member', function () {
       expect(errors()).to.deep.equal([0, 0])
     })
 
-    it('C32: is right for an observer that links only to the one voter', async () => {
-      await begin([0, 0, 2 * HOUR], { voters: 1, observers: 2, peer: { reconfigEnabled: true } })
-      await script.pass(2 * MINUTE)
-      expect([script.peer(3).host!.links.all.length, errors()]).to.deep.equal([1, [0, 0, 0]])
+    for (const errorsAtStart of [
+      [0, 0, 2 * HOUR],
+      [0, 2 * HOUR, 0],
+    ])
+      it(`C32: is right for observer ${errorsAtStart.indexOf(2 * HOUR) + 1}, which links only to the one voter`, async () => {
+        await begin(errorsAtStart, { voters: 1, observers: 2, peer: { reconfigEnabled: true } })
+        await script.pass(2000)
+        expect([script.peer(3).host!.links.all.length, errors()]).to.deep.equal([1, [0, 0, 0]])
+      })
+
+    it('deletes no entry if the wrong clock leads for some seconds before the third member starts', async () => {
+      await begin([0, 0, 0])
+      const open = async (id: number) =>
+        script.of(openMap(await script.client(script.peer(id)), '/codes', { ttl: HOUR }))
+      const codes = await open(1)
+      await script.of(Promise.all(Array.from({ length: 600 }, (_, at) => codes.set(`${at}`, at))))
+      for (const peer of script.peers) peer.crash(false)
+      await script.of(script.peer(3).start())
+      step(2 * HOUR, 3)
+      await script.of(script.peer(2).start())
+      await script.serving()
+      const atWrongClock = await open(3)
+      script.reached('the wrong clock leads, and has ended all', script.leader.id === 3 && atWrongClock.size === 0)
+      await script.pass(10_000)
+      await script.of(script.peer(1).start())
+      await script.pass(MINUTE)
+      expect([(await open(1)).size, atWrongClock.size]).to.deep.equal([600, 600])
     })
 
     /** Creates a TTL znode of ten minutes, and stops all members. Member 3 then leads with a clock that is behind. */

@@ -185,13 +185,17 @@ export class LeaderRequests implements Submission {
     this.#expiry.recordStep(now)
   }
 
+  /** Called at each tick. It may log, so it is no part of the housekeeping that a steady step leaves out (R8). */
+  noteClock(now: Now): void {
+    this.#prepare.noteClock(now)
+  }
+
   /** Called in each housekeeping, so at least once per heartbeat, as the expiry queue requires. */
   expire(now: Now): void {
     if (this.#draining) return
     for (const session of this.#expiry.expired(now.monotonic)) this.#prepare.close(session, now)
     // A clock that was ahead at the start may have been corrected since.
     this.#ages.noteClock(now)
-    this.#prepare.noteClock(now)
     for (const request of this.#reaper.due(now.monotonic)) this.#prepare.reap(request, now)
   }
 

@@ -151,8 +151,9 @@ describe('a shared map whose entries expire', () => {
 
   it('expires many entries in slices, and deletes them soon in few writes', async () => {
     await world.zk.multi([op.create('/m'), ...upTo(1100).map(n => op.create(`/m/${n}`, n))])
-    const maps = await Promise.all(upTo(3).map(() => open({ ttl: 1000 })))
+    const maps = await Promise.all(upTo(3).map(() => open({ ttl: 21_000 })))
     const changes = record(maps[0]!.changes$)
+    await advance(20_000)
     expect(await writesWithin(6000)).to.be.within(6, 12)
     expect([changes.values.map(({ size }) => size), await stored()]).to.deep.equal([[1100, 1000, 100], []])
   })

@@ -174,12 +174,14 @@ describe('the check of a write with a schema', () => {
   })
 
   it('warns of renumbered copies only if they get unknown fields', async () => {
-    const Notes = z.array(z.object({ id: z.number(), text: z.string() }))
+    const Notes = z.array(z.object({ id: z.number(), text: z.string(), done: z.boolean().default(false) }))
     const notes = ['a', 'b', 'c'].map((text, id) => ({ id, text }))
     const owned = notes.map(note => ({ ...note, owner: note.text }))
-    const renumber = (all: Value[]) => all.slice(1).map(({ text }, id) => ({ text, id }))
+    const renumber = (all: Value[]) => all.slice(1).map(({ text, done }, id) => ({ done, text, id }))
     await storedBy('shared update', Notes, notes, renumber)
-    await storedBy('shared update', Notes, owned, all => all.slice(1).map(({ id, text }: Value) => ({ text, id })))
+    await storedBy('shared update', Notes, owned, all =>
+      all.slice(1).map(({ id, text, done }: Value) => ({ done, text, id })),
+    )
     await storedBy('shared update', Notes, owned, all => all.map((note: Value) => ({ ...note, text: 'd' })))
     await storedBy('shared update', Notes, owned, all =>
       all.slice(1).map((note: Value, id: number) => Object.assign(note, { id })),

@@ -53,11 +53,19 @@ describe('the vote of clocks', () => {
     expect([hear([HOUR, HOUR], 60_000), state.sent.map(({ ask }) => ask)]).to.deep.equal([0, [60_000, 60_000]])
   })
 
-  it("reports the machine's clock while that is outvoted, and only once a minute", () => {
+  it('repeats a slow exchange at most once in five minutes', () => {
+    const { hear, state } = member(['a', 'b'])
+    for (const _ of [1, 2, 3]) hear([0], 6000)
+    expect(state.sent).to.have.length(1)
+    hear([0], 300_000)
+    expect(state.sent).to.have.length(2)
+  })
+
+  it("reports the machine's clock while that is outvoted, and only once in five minutes", () => {
     const { hear, state, time } = member(['a', 'b', 'c'])
     hear([HOUR, HOUR])
-    for (; state.now <= 100_000; state.now += 1000) time.now(state.now)
-    expect(state.sent).to.deep.equal(Array(2).fill({ wall: 100 * HOUR + 60_000, ask: 60_000 }))
+    for (; state.now <= 500_000; state.now += 1000) time.now(state.now)
+    expect(state.sent).to.deep.equal(Array(2).fill({ wall: 100 * HOUR + 300_000, ask: 300_000 }))
   })
 
   it('sends nothing to a member whose protocol has no reports', () => {
