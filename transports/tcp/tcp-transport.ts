@@ -27,6 +27,7 @@ import { onAbort } from '../../lib/platform/waits.js'
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
+import { LocalEnds } from './local-ends.js'
 import { resolveHost } from './resolve-host.js'
 import { EXCHANGE_FRAMES } from './secret-exchange.js'
 import { SecretGuard } from './secret-guard.js'
@@ -94,6 +95,7 @@ export class TcpTransport implements Transport {
   readonly #dialTls: DialTls | undefined
   readonly #sockets: StreamSockets
   readonly #guard: SecretGuard | undefined
+  readonly #localEnds = new LocalEnds()
   readonly #closing = new AbortController()
   /** The TCP socket under each dialled TLS socket. */
   readonly #raw = new WeakMap<Socket, Socket>()
@@ -149,6 +151,7 @@ export class TcpTransport implements Transport {
     try {
       const addresses = await this.#resolveHost(host)
       const server = this.#createServer(refused)
+      server.on('connection', (socket: Socket) => this.#localEnds.add(socket))
       await this.#sockets.listen(
         {
           server,
@@ -300,6 +303,7 @@ export class TcpTransport implements Transport {
 
   #open(ip: string, port: number, host: string): Socket {
     const raw = connect({ host: ip, port, noDelay: true, ...KEEP_ALIVE })
+    raw.once('connect', () => this.#localEnds.dialled(raw))
     if (this.#dialTls === undefined) return raw
     const socket = tlsConnect({
       socket: raw,
