@@ -154,7 +154,9 @@ class Instance {
       if (wait && firstLoad) firstLoad.isRequired = true
       internalsOf(backend.client).started ??= {
         variable: name => this.#variables.text(name),
-        address: backend.address,
+        get address() {
+          return backend.address
+        },
         beforeStop: this.#shutdown.beforeStop.bind(this.#shutdown),
       }
       this.#client ??= this.#started(backend.client, backend)

@@ -11,6 +11,7 @@ import {
   outerAddresses,
   ownAddresses,
 } from '../../transports/tcp/own-networks.js'
+import { isLoopback, isWildcard } from '../../transports/tcp/tcp-address.js'
 import type { Logger } from '../platform/logger.js'
 import { attempt } from './files.js'
 import { addressesOf, SEEDS_MAX } from './own-name.js'
@@ -24,11 +25,23 @@ export interface Networks {
   addressesOf(host: string): Promise<readonly string[]>
 }
 
+/** An address that the member has chosen itself, so it may choose again. */
+export interface MovableAddress {
+  readonly current: string
+  isHeld(): boolean
+  /** The best of the addresses that the machine has got since the last choice. */
+  next(): string | undefined
+  /** Takes the next address if the current one is gone. False if the machine has neither. */
+  renew(): boolean
+}
+
+const systemNetworks: Networks = { ownAddresses, defaultRoutes, addressesOf }
+
 /** Undefined if the variables name the address, or if there is nothing to choose from. */
 export async function chosenAddress(
   variables: Variables,
   logger: Pick<Logger, 'info'>,
-  networks: Networks = { ownAddresses, defaultRoutes, addressesOf },
+  networks = systemNetworks,
 ): Promise<string | undefined> {
   const named = variables.text('VIVARIUM_ADDRESS')
   if (named !== undefined) return isIP(named) === 0 ? inNamedNetwork(named, variables, networks) : undefined
@@ -45,6 +58,43 @@ export async function chosenAddress(
       'If the others cannot reach it there, set VIVARIUM_ADDRESS to the subnet that they share',
   )
   return address
+}
+
+/** Undefined for loopback, and for an address or a host that the variables name. */
+export function movableAddress(
+  first: string,
+  variables: Variables,
+  networks = systemNetworks,
+): MovableAddress | undefined {
+  const [named, listened] = [variables.text('VIVARIUM_ADDRESS'), variables.text('VIVARIUM_LISTEN')]
+  const isGiven = isIP(first) === 0 || isIP(named ?? '') !== 0
+  if (isGiven || isLoopback(first) || (listened !== undefined && !isWildcard(listened))) return undefined
+  // The list fails while the process has no free descriptor, which says nothing about the address.
+  const list = () => attempt(networks.ownAddresses)
+  let [current, known] = [first, outerAddresses(list() ?? [])]
+  const isHeld = () => list()?.some(({ address }) => address === current) ?? true
+  // An address that the member has passed over belongs to another network.
+  const next = () => {
+    const gained = (list() ?? []).filter(
+      each => !each.isLoopback && isIP(each.address) === isIP(current) && !known.includes(each.address),
+    )
+    return named === undefined
+      ? likeliestAddress(gained, [current], networks.defaultRoutes())
+      : addressIn(named, gained)
+  }
+  return {
+    get current() {
+      return current
+    },
+    isHeld,
+    next,
+    renew() {
+      if (isHeld()) return true
+      const address = next()
+      if (address !== undefined) [current, known] = [address, outerAddresses(list() ?? [])]
+      return address !== undefined
+    },
+  }
 }
 
 async function inNamedNetwork(named: string, variables: Variables, networks: Networks): Promise<string | undefined> {

@@ -3,13 +3,15 @@
 import { dirname, join } from 'node:path'
 import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
+import type { HealthCause } from '../model/health-causes.js'
 import { defined } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
 import type { BackendDependencies } from './backend.js'
+import { storeWithoutVolume } from './container/store-volume.js'
 import { historyOf } from './history-variable.js'
 import type { LocalSockets } from './local-sockets.js'
 import { reachableHost } from './own-name.js'
-import { chosenAddress } from './own-network.js'
+import { chosenAddress, type MovableAddress, movableAddress } from './own-network.js'
 import { loneOptions, memberOptions } from './peer-variables.js'
 import type { Instances } from './pm2.js'
 import { MEMORY } from './variables.js'
@@ -19,6 +21,10 @@ export interface OwnOptions {
   make(): PeerOptions
   /** Set for a member: the address or name at which the others reach it, without a port. */
   readonly address?: string | undefined
+  /** Set if the member has chosen that address itself. `make` uses the current one. */
+  readonly movable?: MovableAddress | undefined
+  /** Why other instances may not share the store. */
+  readonly unshared?: HealthCause | undefined
   /** Set for a member under PM2 that has a directory. */
   readonly instances?: Instances | undefined
 }
@@ -43,12 +49,19 @@ export async function ownOptions(
   const unreadable = member.tcp.secretFile && whyUnreadable(member.tcp.secretFile)
   if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
   variables.throwIfRefused()
-  const address = parseTcpAddress(member.tcp.advertise ?? '')?.host ?? member.tcp.host
+  const address = parseTcpAddress(member.tcp.advertise ?? '')?.host ?? member.tcp.host!
+  const unshared = storeWithoutVolume(variables, address)
   const tcp = (await import('../../transports/tcp/tcp-transport.js')).tcpFactory()
   const options = { ...member.peer, ...common, ...(!dependencies.bootstrap && { bootstrap: undefined }) }
   // Without seeds, the store knows the instances.
-  if (!isUnderPm2 || sockets.instance === undefined || options.join === undefined)
-    return { address, make: () => ({ ...options, transport: tcp(member.tcp) }) }
+  if (!isUnderPm2 || sockets.instance === undefined || options.join === undefined) {
+    const movable = movableAddress(address, variables)
+    const make = (): PeerOptions => {
+      const now = movable ? memberOptions(variables, undefined, { address: movable.current, isUnderPm2 }) : member
+      return { ...options, ...defined({ clientPort: now.peer.clientPort }), ...common, transport: tcp(now.tcp) }
+    }
+    return { address, movable, unshared, make }
+  }
 
   const { host, port } = parseTcpAddress(member.tcp.advertise!)!
   const firstPort = port - sockets.instance
@@ -69,6 +82,7 @@ export async function ownOptions(
   }
   return {
     address,
+    unshared,
     make: () => ({ ...options, join: seeds, transport: tcp(member.tcp) }),
     instances: options.dataDir === MEMORY ? undefined : { dataDir, host, firstPort, open },
   }

@@ -4,6 +4,7 @@
  * - Its client exists before a new member has found the others.
  * - A member whose fleet has gone on without it gets a new peer under the same client. The session expires first, then
  *   the former peer releases everything, and only then the next one opens.
+ * - So does a member whose machine has got another address (container/address-watch.ts).
  */
 import cluster from 'node:cluster'
 import type { Socket } from 'node:net'
@@ -24,6 +25,7 @@ import { backOff, onAbort, pause } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
+import { AddressWatch, lostAddress } from './container/address-watch.js'
 import { LocalSockets } from './local-sockets.js'
 import { OpeningChannel } from './opening-channel.js'
 import { type OwnOptions, ownOptions } from './own-options.js'
@@ -35,6 +37,7 @@ import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 const [REOPEN_MS, REOPEN_MS_MAX] = [100, 30_000]
 /** The record has long dropped the earlier ones. */
 const FORMER_KEPT = 16
+const ADDRESS_LOOK_MS = 500
 
 const NUMBER_WORKERS =
   'Number them from 0 with cluster.fork({ NODE_APP_INSTANCE: n }). A replacement takes the number of an ended worker'
@@ -63,6 +66,7 @@ interface OwnPeerDependencies extends BackendDependencies {
   readonly instances: Instances | undefined
   readonly warning: HealthCause | undefined
   readonly address: string | undefined
+  readonly movable: OwnOptions['movable']
   openWith(more: StoreOptions, waiting: Waiting): Promise<OpenedPeer>
 }
 
@@ -73,9 +77,9 @@ export async function openOwnPeer(
 ): Promise<Backend> {
   const { variables, env, guarded } = dependencies
   const pm2 = pm2Of(env)
-  const warning = aloneByMistake(variables, env, dependencies.whyAlone)
   const opener = threadChoice(dependencies)
-  const { make, instances, address } = await options()
+  const { make, instances, address, movable, unshared } = await options()
+  const warning = aloneByMistake(variables, env, dependencies.whyAlone) ?? unshared
   const running = await sockets.running()
   const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
@@ -88,7 +92,8 @@ export async function openOwnPeer(
   const client = await openClient(channel, dependencies.client, random)
   const openWith = (more: StoreOptions, waiting: Waiting) =>
     opener(() => ({ ...make(), ...more, logFollowsTree: true }), clock, waiting)
-  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning, address, openWith })
+  const own = { sockets, pm2, instances, warning, address, movable, openWith }
+  const backend = new OwnPeer(client, channel, { ...dependencies, ...own })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
   await backend.open(replacesTheOnly)
@@ -97,7 +102,6 @@ export async function openOwnPeer(
 
 class OwnPeer implements Backend {
   readonly client: Client<unknown>
-  readonly address: string | undefined
   peer: OpenedPeer | undefined
   isTakingOver = false
   readonly #channel: OpeningChannel
@@ -115,7 +119,6 @@ class OwnPeer implements Backend {
 
   constructor(client: Client<unknown>, channel: OpeningChannel, dependencies: OwnPeerDependencies) {
     this.client = client
-    this.address = dependencies.address
     this.#channel = channel
     this.#dependencies = dependencies
     onEnd(client, failure => {
@@ -123,6 +126,10 @@ class OwnPeer implements Backend {
       const isByPeer = channel.isPeerClosing || (this.peer !== undefined && !isRunning(this.peer))
       if (failure !== undefined || !isByPeer) dependencies.ended(failure)
     })
+  }
+
+  get address(): string | undefined {
+    return this.#dependencies.movable?.current ?? this.#dependencies.address
   }
 
   /**
@@ -214,26 +221,39 @@ class OwnPeer implements Backend {
 
   readonly #opened = (peer: OpenedPeer): void => {
     const { channel, leaseLost, useBusMeter, onEnded, amendHealth } = clientAccess.get(peer)!
-    const { warning, pm2, instances, guarded, signal, ended } = this.#dependencies
+    const { warning, pm2, instances, movable, variables, guarded, signal, ended } = this.#dependencies
     const { clock } = this.#channel
     const [openedAt, inUse] = [clock.now(), new AbortController()]
+    const untilEnd = AbortSignal.any([signal, inUse.signal])
     if (warning !== undefined) amendHealth(health => withCause(health, warning))
     amendHealth(health => internalsOf(this.client).firstLoad?.addTo(health) ?? health)
     this.peer = peer
     this.#listen()
-    this.#keepingQuorum =
-      instances && keepQuorum(peer, instances, pm2!, guarded, AbortSignal.any([signal, inUse.signal]))
+    this.#keepingQuorum = instances && keepQuorum(peer, instances, pm2!, guarded, untilEnd)
     internalsOf(this.client).leaseLost = leaseLost
     useBusMeter(busMeterOf(internalsOf(this.client)))
     this.#channel.settle(channel())
+    const replace = (why: string, mayClose?: () => Promise<void>): void => {
+      if (clock.now() - openedAt >= REOPEN_MS_MAX) this.#reopenings = 0
+      this.#opening = this.#replace(peer, why, mayClose).then(this.#opened, this.#refused)
+    }
     onEnded(({ error }) => {
       inUse.abort()
+      if (isLeftOut(error))
+        this.#formerProcesses = this.#formerProcesses.concat(leftOutProcess(error!) ?? []).slice(-FORMER_KEPT)
+      // It is being replaced already.
+      if (peer !== this.peer) return
       if (error === undefined) return ended()
       if (!isLeftOut(error) || signal.aborted)
         return ended(new ZooKeeperError(error.code, `the peer has failed: ${error.reason}`, { cause: error }))
-      if (clock.now() - openedAt >= REOPEN_MS_MAX) this.#reopenings = 0
-      this.#formerProcesses = this.#formerProcesses.concat(leftOutProcess(error) ?? []).slice(-FORMER_KEPT)
-      this.#opening = this.#replace(peer).then(this.#opened, this.#refused)
+      replace('the fleet has gone on without this member, which joins again')
+    })
+    if (movable === undefined) return
+    const hasStore = variables.store !== undefined
+    const watch = new AddressWatch({ peer, address: movable, hasStore, clock, logger: guarded, signal: untilEnd })
+    amendHealth(health => watch.addTo(health))
+    void watch.untilMovable().then(() => {
+      if (!untilEnd.aborted) replace('this member joins again at its new address', () => watch.untilStored())
     })
   }
 
@@ -243,18 +263,24 @@ class OwnPeer implements Backend {
   }
 
   /** Ends the session and its leases synchronously. Resolves with the next peer. */
-  async #replace(former: OpenedPeer): Promise<OpenedPeer> {
-    const { pm2, guarded, signal } = this.#dependencies
+  async #replace(former: OpenedPeer, why: string, mayClose?: () => Promise<void>): Promise<OpenedPeer> {
+    const { pm2, movable, guarded, signal } = this.#dependencies
     const afterMs = backOff(this.#reopenings++, REOPEN_MS, REOPEN_MS_MAX)
     guarded.warn('this instance needs no restart: its session has expired, and it joins with a new peer', { afterMs })
     this.peer = undefined
-    this.#channel.waitsFor = blockingCause('joining', 'the fleet has gone on without this member, which joins again')
+    this.#channel.waitsFor = blockingCause('joining', why)
     this.#formerSession = this.client.session.id
     this.#channel.reset()
+    if (mayClose !== undefined) await Promise.allSettled([this.#scripts?.then(port => port.close())]).then(mayClose)
     // The peer logs what it cannot release, and the next one fails if it needs that.
     await Promise.allSettled([former.close(), this.#keepingQuorum, this.#scripts?.then(port => port.close())])
     this.#scripts = undefined
     await pause(this.#channel.clock, afterMs, signal)
+    // A peer that cannot listen would end the client.
+    while (!signal.aborted && movable?.renew() === false) {
+      this.#channel.waitsFor = lostAddress(movable.current, true)
+      await pause(this.#channel.clock, ADDRESS_LOOK_MS, signal)
+    }
     signal.throwIfAborted()
     const open = () =>
       this.#openNext(cause => {

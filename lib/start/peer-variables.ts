@@ -127,6 +127,10 @@ function sharesHost(variables: Variables): boolean {
   return !variables.has('VIVARIUM_JOIN') && typeof store === 'string' && store.startsWith('file:')
 }
 
+export function isInContainer(): boolean {
+  return OF_CONTAINERS.some(existsSync)
+}
+
 /** On one host, a fixed port would allow only one instance. */
 export function takesAnyPort(variables: Variables): boolean {
   return sharesHost(variables) && !variables.has('VIVARIUM_PEER_PORT') && !variables.has('VIVARIUM_LISTEN')
@@ -210,7 +214,7 @@ export function defaultAddresses(variables: Variables, ownAddresses: () => reado
   if (variables.has('VIVARIUM_JOIN') && seeds.every(isLoopback)) return [seeds[0] === '::1' ? '::1' : LOOPBACK]
   const all = ownAddresses()
   // Containers on one host share no loopback interface.
-  if (sharesHost(variables) && (all.length === 0 || !OF_CONTAINERS.some(existsSync))) return [LOOPBACK]
+  if (sharesHost(variables) && (all.length === 0 || !isInContainer())) return [LOOPBACK]
   const [inSeeds, ofVersion4] = [all.filter(each => seeds.includes(each)), all.filter(each => !isIPv6(each))]
   return [inSeeds, ofVersion4].find(found => found.length > 0) ?? all
 }

@@ -15,6 +15,7 @@ import type { Remote } from './started-client.js'
 import type { VariableName, Variables } from './variables.js'
 
 const NEXT_STEP = 'Check VIVARIUM_CONNECT and the network, then whether a majority of the servers runs'
+const WITH_STORE = `${NEXT_STEP}. If they have several networks, set their VIVARIUM_ADDRESS to a shared subnet`
 
 /** @param open the simulation has its own network */
 export async function openRemote(
@@ -30,10 +31,11 @@ export async function openRemote(
   })
   onEnd(client, ended)
   const why = () => (state === 'suspended' ? 'its server has no quorum' : internalsOf(client).blockingCause?.())
+  const next = isStoreUrl(remote.servers) ? WITH_STORE : NEXT_STEP
   return {
     client,
     remote,
-    health: () => healthOf(state === 'connected' ? [] : [blockingCause('cut-off', `not serving: ${why()}`, NEXT_STEP)]),
+    health: () => healthOf(state === 'connected' ? [] : [blockingCause('cut-off', `not serving: ${why()}`, next)]),
     // Without a server it would wait for the session timeout, which may be longer than the grace period.
     close: () => except('CONNECTION_LOSS', client.close({ timeout: START_CLOSE_MS })),
   }

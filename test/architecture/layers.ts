@@ -344,6 +344,7 @@ export const layers: readonly Layer[] = [
       'node:net',
       'node:os',
       'node:path',
+      'node:url',
     ],
   },
 

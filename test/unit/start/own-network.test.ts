@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { chosenAddress } from '../../../lib/start/own-network.js'
+import { chosenAddress, movableAddress } from '../../../lib/start/own-network.js'
 import { Variables } from '../../../lib/start/variables.js'
 import { type DefaultRoute, defaultRoutes } from '../../../transports/tcp/own-networks.js'
 import { Heard } from '../../support/refusal.js'
@@ -10,14 +10,17 @@ const names = new Map([
 ])
 
 /** @param interfaces such as `eth0 10.0.0.7/24` */
-async function choice(interfaces: readonly string[], env: object = {}, routes: readonly DefaultRoute[] = []) {
-  const variables = new Variables({ VIVARIUM_STORE: 's3://bucket/shop', ...env })
-  const own = ['lo 127.0.0.1/8', ...interfaces].map(each => {
+function addressesOn(interfaces: readonly string[]) {
+  return ['lo 127.0.0.1/8', ...interfaces].map(each => {
     const [name, cidr] = each.split(' ') as [string, string]
     return { name, cidr, address: cidr.split('/')[0]!, isLoopback: name === 'lo' }
   })
+}
+
+async function choice(interfaces: readonly string[], env: object = {}, routes: readonly DefaultRoute[] = []) {
+  const variables = new Variables({ VIVARIUM_STORE: 's3://bucket/shop', ...env })
   const address = await chosenAddress(variables, new Heard(), {
-    ownAddresses: () => own,
+    ownAddresses: () => addressesOn(interfaces),
     defaultRoutes: () => routes,
     addressesOf: async host => names.get(host) ?? [],
   })
@@ -93,5 +96,55 @@ describe('VIVARIUM_ADDRESS', () => {
     const error = await choice(own, { VIVARIUM_ADDRESS: '10.9.0.0/16' }).catch(error => error)
     expect(error.code).to.equal('BAD_OPTIONS')
     expect(error.message).to.include('subnet 10.9.0.0/16').and.include('10.0.1.7/24 (eth0)')
+  })
+})
+
+describe('the address that a member has chosen', () => {
+  /** @param later the interfaces after the choice. Undefined if they cannot be listed. */
+  function movable(later: readonly string[] | undefined, env: object = {}, first = '10.0.1.7') {
+    let interfaces: readonly string[] | undefined = ['eth0 10.0.1.7/24', 'eth1 172.18.0.2/16']
+    const networks = {
+      ownAddresses: () => addressesOn(interfaces!),
+      defaultRoutes: () => [],
+      addressesOf: async () => [],
+    }
+    const address = movableAddress(first, new Variables({ VIVARIUM_STORE: 's3://bucket/shop', ...env }), networks)
+    interfaces = later
+    return address
+  }
+
+  it('gives way to a new one, above all in the same network', () => {
+    const address = movable(['eth1 172.18.0.2/16', 'eth2 10.0.0.3/24', 'eth3 10.0.1.9/24'])!
+    expect([address.isHeld(), address.renew(), address.current, address.isHeld()]).to.eql([
+      false,
+      true,
+      '10.0.1.9',
+      true,
+    ])
+    expect(movable(['eth2 192.168.0.3/24'])!.next()).to.equal('192.168.0.3')
+  })
+
+  it('stays while the machine has it, or cannot list its addresses', () => {
+    for (const address of [movable(['eth0 10.0.1.7/24', 'eth2 10.0.1.2/24'])!, movable(undefined)!])
+      expect([address.isHeld(), address.renew(), address.current]).to.eql([true, true, '10.0.1.7'])
+  })
+
+  it('does not give way to one that it has passed over, or to another version of IP', () => {
+    const address = movable(['eth1 172.18.0.2/16', 'eth2 fd00::2/64'])!
+    expect([address.next(), address.renew(), address.current]).to.eql([undefined, false, '10.0.1.7'])
+  })
+
+  it('remains in the subnet of VIVARIUM_ADDRESS', () => {
+    const env = { VIVARIUM_ADDRESS: '10.0.1.0/24' }
+    expect(movable(['eth2 10.0.0.3/24'], env)!.next()).to.equal(undefined)
+    expect(movable(['eth2 10.0.0.3/24', 'eth3 10.0.1.9/24'], env)!.next()).to.equal('10.0.1.9')
+  })
+
+  it('is none that the variables give, and not loopback', () => {
+    expect(movable([], { VIVARIUM_ADDRESS: '10.0.1.7' })).to.equal(undefined)
+    expect(movable([], { VIVARIUM_ADDRESS: 'Shop-0' }, 'shop-0')).to.equal(undefined)
+    expect(movable([], { VIVARIUM_LISTEN: '10.0.1.7' })).to.equal(undefined)
+    expect(movable([], {}, '127.0.0.1')).to.equal(undefined)
+    expect(movable([], { VIVARIUM_LISTEN: '0.0.0.0' })).to.not.equal(undefined)
   })
 })
