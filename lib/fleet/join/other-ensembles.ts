@@ -86,6 +86,7 @@ export class OtherEnsembles {
   }
 
   #isOther({ serving, list }: MemberState): boolean {
-    return serving && !isSameEnsemble(committedList(this.#context.host), list)
+    const { host } = this.#context
+    return serving && (!isSameEnsemble(committedList(host), list) || host.links.known.oldCopy.isOfClone(list))
   }
 }

@@ -62,7 +62,9 @@ export function wrongName(peer: PeerId, address = 'no address'): LinkError {
 }
 
 export function displaced(peer: PeerId): LinkError {
-  const advice = 'Start that peer with an empty directory and the option join, or remove the member first'
+  const advice =
+    'Move the data of that peer aside, and start it with an empty directory and the option join. ' +
+    'Or remove the member first'
   return {
     code: 'DUPLICATE_PEER',
     message: `the id ${peer} belongs to a member with another data directory. ${advice}`,
@@ -72,7 +74,12 @@ export function displaced(peer: PeerId): LinkError {
 
 export function superseded(peer: PeerId): LinkError {
   const what = `another data directory has taken the place of this peer ${peer}, at another address`
-  return { code: 'DUPLICATE_PEER', message: `${what}. Stop the old peer and delete its directory` }
+  return { code: 'DUPLICATE_PEER', message: `${what}. Stop the old peer, and move its directory aside` }
+}
+
+export function ofClone(self: PeerId, peer: PeerId): LinkError {
+  const what = `peers ${self} and ${peer} follow two copies of the data directory of the only voter`
+  return { code: 'DUPLICATE_PEER', message: `${what}. Compare their data, and stop the members of one side` }
 }
 
 /**

@@ -24,6 +24,7 @@ import {
   differentLists,
   displaced,
   type LinkError,
+  ofClone,
   provesHost,
   superseded,
   tooOld,
@@ -108,6 +109,7 @@ export class MembershipViews {
     if (list !== undefined) {
       const failure = this.#foreign(peer, list, hasSameOptions)
       if (failure !== undefined) return failure
+      if (this.#known.oldCopy.isOfClone(list)) return ofClone(id, peer)
       if (this.#known.oldCopy.heard(list)) return { code: 'HANDSHAKE_REFUSED', message: describeOldCopy(id) }
       this.#known.adoptFromPeer(list)
     }

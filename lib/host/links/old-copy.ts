@@ -5,7 +5,9 @@
  * - The only voter logs every change of the members before it is committed. So a later committed list of its ensemble
  *   with another voter, which it has not logged, proves that its log has lost entries.
  * - A restore, a recovery and a takeover begin an ensemble with another bootstrap id, so their lists prove nothing.
+ * - Neither does a list from an epoch after that in which the only voter serves. A clone may have begun that epoch.
  */
+import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
@@ -15,18 +17,21 @@ import { isAfter } from '../../model/zxid.js'
 export function describeOldCopy(peer: PeerId): string {
   return (
     `the data directory of peer ${peer} is an old copy: it is the only voter there, but its ensemble has since had ` +
-    'other voters. The data are kept. Start that peer with an empty directory'
+    'other voters. The data are kept. Compare them first: if those voters began from a copy, this may be the good ' +
+    'one. Otherwise move it aside, and start that peer with an empty directory'
   )
 }
 
 export class OldCopyCheck {
   isProven = false
   readonly #self: PeerId
+  readonly #status: () => Pick<PeerStatus, 'serving' | 'epoch' | 'list'>
   /** Undefined once this peer has logged another voter. */
   #watched: { readonly list: DynamicConfig; readonly stop: () => void } | undefined
 
-  constructor(self: PeerId) {
+  constructor(self: PeerId, status: () => Pick<PeerStatus, 'serving' | 'epoch' | 'list'>) {
     this.#self = self
+    this.#status = status
   }
 
   /** @param list the last one in the log, as the peer has opened it */
@@ -39,8 +44,15 @@ export class OldCopyCheck {
     if (this.#watched !== undefined && hasOtherVoter(this.#self, list)) this.#watched = undefined
   }
 
+  /** Whether the list comes from a clone of the directory of the only voter, which still serves. */
+  isOfClone({ version }: DynamicConfig): boolean {
+    const { serving, epoch, list } = this.#status()
+    return serving && version.epoch > epoch && votersIn(list).size === 1
+  }
+
   /** Takes a committed list of another peer. Returns true if this peer stops. */
   heard(list: DynamicConfig): boolean {
+    if (this.isOfClone(list)) return this.isProven
     if (!this.isProven && this.#watched !== undefined && provesOldCopy(this.#self, this.#watched.list, list)) {
       this.isProven = true
       this.#watched.stop()
@@ -54,6 +66,10 @@ export function provesOldCopy(self: PeerId, logged: DynamicConfig, committed: Dy
   return isLater && !hasOtherVoter(self, logged) && hasOtherVoter(self, committed)
 }
 
-function hasOtherVoter(self: PeerId, { members, former = [] }: DynamicConfig): boolean {
-  return [...votersOf({ members: members.concat(former) })].some(voter => voter !== self)
+function hasOtherVoter(self: PeerId, list: DynamicConfig): boolean {
+  return [...votersIn(list)].some(voter => voter !== self)
+}
+
+function votersIn({ members, former = [] }: DynamicConfig): ReadonlySet<PeerId> {
+  return votersOf({ members: members.concat(former) })
 }
