@@ -39,7 +39,8 @@ const nextSteps = {
   'locks-unshared':
     'Put the store on a file system that shares locks between all instances, such as a named volume. Then replace them',
   'fleet-unreachable':
-    'Let the instances reach each other: check the network, the firewall, and VIVARIUM_ADDRESS on each of them',
+    'Let the instances reach each other: check the network, the firewall, and VIVARIUM_ADDRESS on each of them. ' +
+    'With several networks, set it to a subnet that all share',
   'backup-late': 'Check the store, and the size of the tree',
   'writes-lost': 'Find out why the voters crashed, and repeat the changes of their last seconds',
 
@@ -59,8 +60,8 @@ const nextSteps = {
     'If applications block their event loop, open all peers with thread: true. Otherwise check CPU limits and the ' +
     'network, or raise probeTimeoutMs on all members',
   'two-ensembles':
-    'Stop all members of one of them, and start those with empty directories. If both are meant, give each its own ' +
-    'name in the option ensemble',
+    'Compare their data. Stop all members of one of them, move their data aside, and start those with empty ' +
+    'directories. If both are meant, give each its own name in the option ensemble',
   'options-differ': 'Give all members the same value. During a rollout that changes it, wait',
   'not-member': 'Stop this peer, or add it to the ensemble',
 

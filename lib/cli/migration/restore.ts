@@ -32,7 +32,8 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
   if (backup.ensemble === target.ensemble)
     refuse(
       `the backup is of the ensemble ${name}. Give the new one another name, so that it refuses the old members, ` +
-        'and start all its members with that name (VIVARIUM_ENSEMBLE), the others with empty directories',
+        'and start all its members with that name (VIVARIUM_ENSEMBLE), the others with empty directories. ' +
+        'Move their former data aside',
     )
   const copy = restoredTree(znodes, restoredZxid(backup, Date.now(), after))
   znodes.clear()

@@ -15,7 +15,7 @@ import { areInMemory, FormerMembers } from './former-members.js'
 import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters, initialMemberConfig, named } from './initial-voters.js'
 import { compareAddresses, type QueryResult } from './peer-query.js'
 
-const BEGIN_AGAIN = 'stop all peers, empty their directories and start them: they then begin an empty ensemble'
+const BEGIN_AGAIN = 'stop all peers, move their data aside and start them: they then begin an empty ensemble'
 const START_VOTERS = `Start every voter once. If one is lost for good, ${BEGIN_AGAIN}`
 const START_MEMBERS = 'Start the members with their data directories, and check that join finds them'
 const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble'

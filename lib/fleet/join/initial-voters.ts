@@ -29,7 +29,10 @@ export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expe
   }
   const restored = candidates.filter(isRestored).map(({ self }) => self.address)
   if (restored.length > 1)
-    return conflict(`${named(restored)} have restored data`, 'Keep one, and start the others empty')
+    return conflict(
+      `${named(restored)} have restored data`,
+      'Keep one. Move the data of the others aside, and start them empty',
+    )
   const addresses = candidates.map(({ self }) => self.address)
   const shared = addresses.find((address, index) => address === addresses[index + 1])
   if (shared !== undefined) return conflict(`two peers advertise ${shared}`, 'Give each its own address')

@@ -83,6 +83,6 @@ export function foreignData(member: string): ZooKeeperError {
     'ENSEMBLE_MISMATCH',
     `the data directory is not from the ensemble at ${member}, which has the same name, and join finds no other. ` +
       'If its own members are restarting too, start it again. Otherwise let join find them, or stop that ensemble. ' +
-      'To give up these data and join it, start with an empty directory',
+      'To give up these data and join it, move them aside, and start with an empty directory',
   )
 }

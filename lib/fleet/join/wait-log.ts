@@ -14,7 +14,9 @@ export function waitLog(clock: Clock, logger: Logger, message: string): (why: st
     const fields =
       typeof cause === 'string' ? { why: cause } : { why: cause.message, health: cause.code, next: cause.next }
     // The next step can change alone, as when it begins to offer a token.
-    const text = JSON.stringify(fields)
+    // The errors of a store that fails differ in each try, by the names of objects and files.
+    const isOfStore = fields.health === 'store-unavailable'
+    const text = JSON.stringify(isOfStore ? [fields.health, fields.next] : fields)
     if (warnings.admit(clock.now()) > 0) logger.warn(message, fields)
     else if (text !== last) logger.info(message, fields)
     last = text

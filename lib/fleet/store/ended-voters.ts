@@ -84,7 +84,8 @@ export class EndedVoters {
     const replaceAfterMs = Math.max(this.#context.options.autopilot?.replaceAfterMs ?? 0, record.replaceAfterMs ?? 0)
     const replacement = replacementOf(facts, replaceAfterMs)
     const life = this.#signOfLife(replacement, this.#observe(facts))
-    const wait = { cause: waitingFor(replacement, life, offer), life }
+    const hasNodes = this.#context.store.objects.processes?.nodeOf !== undefined
+    const wait = { cause: waitingFor(replacement, life, offer, hasNodes), life }
     if (replacement.kind === 'unproven') {
       if (hasUnsharedLocks(record)) wait.cause = { ...wait.cause, message: `${wait.cause.message}. ${UNSHARED}` }
       this.#waited.discardFor(record, signal)

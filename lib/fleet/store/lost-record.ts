@@ -15,8 +15,8 @@ import { type StoreContext, StoreTask } from './store-task.js'
 /** Longer than several rounds of the other fleet. */
 const TOLD_MS = 30_000
 const KEEP_THE_FIRST =
-  'Stop no instance of the first fleet: it has the data. Stop those of the second fleet, then empty the store. ' +
-  'See docs/troubleshooting.md#store-conflict'
+  'Stop no instance of the first fleet: it has the data. Stop those of the second fleet, save their data with ' +
+  'vivarium backup --store, then empty the store. See docs/troubleshooting.md#store-conflict'
 
 export class LostRecord extends StoreTask {
   readonly #openedAt: number

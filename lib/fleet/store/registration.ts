@@ -131,7 +131,7 @@ export function reviewRegistration(facts: RegistrationFacts): Registration {
 function foreign(): ZooKeeperError {
   return new ZooKeeperError(
     'ENSEMBLE_MISMATCH',
-    'the data directory and the store belong to different fleets. Name the store of this directory, or start with an ' +
-      'empty directory to join the fleet of the store',
+    'the data directory and the store belong to different fleets. Name the store of this directory, or move its data ' +
+      'aside, and start with an empty directory to join the fleet of the store',
   )
 }

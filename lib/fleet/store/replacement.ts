@@ -102,8 +102,10 @@ const IF_NODE_IS_LOST =
   'or has ended unreported, as under a supervisor in the container'
 
 const IF_IT_HANGS =
-  'Check the network, the firewall, and VIVARIUM_ADDRESS on each instance. If that process hangs, end it. ' +
-  `If its node is lost for good, delete the node, or the pod by force. ${ONLY_IF_OFF}`
+  'Check the network and the firewall. If the instances have several networks, set VIVARIUM_ADDRESS on each to a ' +
+  'subnet that all share. If that process hangs, end it'
+
+const IF_POD_HANGS = `${IF_IT_HANGS}. If its node is lost for good, delete the node, or the pod by force. ${ONLY_IF_OFF}`
 
 const UNTIL_OFFER =
   'Wait for them, and check the network. ' +
@@ -112,8 +114,14 @@ const UNTIL_OFFER =
 /**
  * What a peer that waits tells the operator. It calls the fleet down only with a proof.
  * @param offer how to go on with a token, which is left out while the store shows life
+ * @param hasNodes the platform has nodes, although it may not have named them
  */
-export function waitingFor(replacement: Replacement, life: SignOfLife | undefined, offer: string): HealthCause {
+export function waitingFor(
+  replacement: Replacement,
+  life: SignOfLife | undefined,
+  offer: string,
+  hasNodes = false,
+): HealthCause {
   const unreached = `this instance does not reach the voters at ${named(replacement.addresses)}`
   if (life === 'writes')
     return blockingCause('fleet-unreachable', `the store shows that the fleet runs, but ${unreached}`)
@@ -125,8 +133,10 @@ export function waitingFor(replacement: Replacement, life: SignOfLife | undefine
       ? blockingCause('fleet-unreachable', message, IF_NODE_IS_LOST)
       : blockingCause('store-waits', message, 'Wait for them, and check the node and the network')
   }
-  if (life === 'runs')
-    return blockingCause('fleet-unreachable', `${unreached}, although the platform says that one runs`, IF_IT_HANGS)
+  if (life === 'runs') {
+    const next = hasNodes ? IF_POD_HANGS : IF_IT_HANGS
+    return blockingCause('fleet-unreachable', `${unreached}, although the platform says that one runs`, next)
+  }
   if (replacement.kind === 'unproven') {
     const next = life === 'maybe' ? UNTIL_OFFER : offer
     return blockingCause(

@@ -54,7 +54,7 @@ const HAS_NOT_MOVED =
   'a fleet has begun to move to this store, and its data have not arrived. None of its members answers'
 const BACK_TO_OLD_STORE =
   'If it runs, check VIVARIUM_JOIN. If it has crashed, start it with its old store, which has the data. ' +
-  'To begin empty, delete all objects of this store'
+  'To begin empty, move all objects of this store aside, or name an empty one'
 const MAY_BE_EMPTIED =
   'the store is empty, and may just have lost its objects. ' +
   `A fleet that runs gets ${RECORD_REPAIR_MS / 1000} s to write its record again, before this instance begins empty`

@@ -237,4 +237,4 @@ const WITHOUT_INDEX =
   'empty store. See docs/operating/store-backups.md#a-lost-index'
 const HAS_FLEET =
   'the data directory has restored data, and the store has a fleet. Nothing was changed. To replace that fleet, ' +
-  'name an empty store. To keep it, start with an empty directory'
+  'name an empty store. To keep it, move the restored data aside, and start with an empty directory'

@@ -10,7 +10,8 @@ import type { StatusSource } from './status-report.js'
 const KEEP_ONE_ORIGIN =
   'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
   'and start them again'
-const IF_GONE = 'If they are gone for good, stop all peers and start them without data, to begin an empty ensemble'
+const IF_GONE =
+  'If they are gone for good, stop all peers, move their data aside, and start them to begin an empty ensemble'
 const ADD_AS_OBSERVERS =
   "Restart all members with role: 'observer' for the new ones. When those serve, make them voters in a second restart"
 const WAIT = 'Wait. The peer serves when it has synchronized with a leader'

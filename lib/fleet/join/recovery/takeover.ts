@@ -117,6 +117,7 @@ function inUse(member: string): ZooKeeperError {
     'ENSEMBLE_MISMATCH',
     `these restored data cannot replace the ensemble at ${member}, which has the same name and may have writes. ` +
       'Nothing was changed. To give up its data: stop its members, move their directories away, and start all with ' +
-      "VIVARIUM_RECOVER=backup (recover: 'backup'). To keep them: start this peer with an empty directory",
+      "VIVARIUM_RECOVER=backup (recover: 'backup'). To keep them: move the data of this peer aside, and start it " +
+      'with an empty directory',
   )
 }

@@ -4,6 +4,7 @@ import type { FleetRecord } from '../../../../lib/fleet/store/record.js'
 import { replacementOf, waitingFor } from '../../../../lib/fleet/store/replacement.js'
 import { type RestorationFacts, restorationStep, tokenOf } from '../../../../lib/fleet/store/restoration-rules.js'
 import type { EndEvidence } from '../../../../lib/host/process-end.js'
+import { blockingCause } from '../../../../lib/model/health-causes.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
@@ -67,7 +68,21 @@ describe('the wait for a new ensemble', () => {
 
   it('names the risk wherever it advises to delete a node', () => {
     for (const replacement of [unproven, { ...unproven, nodes: ['a'] }])
-      expect(waitingFor(replacement, 'runs', '').next).to.match(/only if the machine is off, .* two holders/)
+      expect(waitingFor(replacement, 'runs', '', true).next).to.match(/only if the machine is off, .* two holders/)
+  })
+
+  it('advises a shared subnet, and speaks of no pod, on a platform without nodes', () => {
+    expect(waitingFor(unproven, 'runs', '').next)
+      .to.include('subnet')
+      .and.not.match(/pod|node/)
+  })
+
+  it('logs a store that fails once, although its errors differ', () => {
+    const logged: unknown[] = []
+    const log = waitLog(new VirtualClock(), { ...silentLogger, info: (_, { why } = {}) => logged.push(why) }, 'waiting')
+    for (const name of ['check', 'check-0', 'check']) log(blockingCause('store-unavailable', name))
+    for (const why of ['a lease', 'a disk']) log(blockingCause('store-waits', why))
+    expect(logged).to.eql(['check', 'a lease', 'a disk'])
   })
 
   it('says what to do if the node is up, and has not noticed the end of a process', () => {
