@@ -1,9 +1,11 @@
 # A service with a store, for any number of containers on one host. See docs/operating/production.md.
+# Run `node prepare.mjs` once, and then `docker compose up --build`.
 services:
   shop:
+    build: { context: ., args: [BASE] }
     image: registry.example/shop:1
     command: [node, /app/service.js]
-    deploy: { replicas: 2 }
+    deploy: { replicas: 3 }
     restart: unless-stopped
     stop_grace_period: 35s
     environment:

@@ -150,7 +150,11 @@ describe('the packed package', function () {
   })
 
   it('has the files to deploy, and an example service that loads from a copy', async () => {
-    expect(files).to.include.members(readdirSync(join(root, 'examples/deploy')).map(name => `examples/deploy/${name}`))
+    // prepare.mjs leaves these in a clone.
+    const shipped = readdirSync(join(root, 'examples/deploy')).filter(name => !/^secret|\.tgz$/.test(name))
+    expect(files.filter(file => file.startsWith('examples/deploy/'))).to.have.members(
+      shipped.map(name => `examples/deploy/${name}`),
+    )
     cpSync(join(folder, 'node_modules/vivarium/dist/examples/deploy'), join(folder, 'app'), { recursive: true })
     write('app/package.json', JSON.stringify({ type: 'module' }))
     const starting = run(process.execPath, ['app/service.js'], { cwd: folder, env: { VIVARIUM_ZONE: 'north' } })

@@ -29,16 +29,18 @@ class Pause {
   }
 }
 
+type Pods = Pick<Cluster, 'pods' | 'look'>
+
 export class Load {
   readonly holders = new Holders()
   readonly withoutWrite = new Pause()
   readonly withoutHolder = new Pause()
-  readonly #cluster: Cluster
+  readonly #cluster: Pods
   /** When each order was acknowledged. */
   readonly #orders = new Map<string, number>()
   #sent = 0
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Pods, lookMs = 2000) {
     this.#cluster = cluster
     createSocket('udp4', message => {
       const { pod, at, ...report } = JSON.parse(String(message))
@@ -46,7 +48,7 @@ export class Load {
       this.withoutHolder.end()
     }).bind(REPORT_PORT)
     // The pauses show what fails.
-    setInterval(() => Promise.allSettled([cluster.look()]), 2000)
+    setInterval(() => Promise.allSettled([cluster.look()]), lookMs)
     setInterval(() => Promise.allSettled(cluster.pods.map(pod => this.write(pod))), WRITE_PERIOD_MS)
   }
 

@@ -8,6 +8,8 @@ import { Lock } from 'vivarium/recipes'
 
 const CHECK_MS = 100
 const PATH = '/locks/kept'
+// On Kubernetes, the test has the address of the API server.
+const { KUBERNETES_SERVICE_HOST, REPORT_TO = KUBERNETES_SERVICE_HOST } = process.env
 
 const zk = await start({ stopOnSignal: true })
 const socket = createSocket('udp4').unref()
@@ -18,14 +20,17 @@ process.on('SIGHUP', () => {
   for (;;);
 })
 
+// A node that is cut off loses its reports. A container without a network gets an error, and sends them later.
+function report(text) {
+  socket.send(text, 9000, REPORT_TO, error => error && setTimeout(report, CHECK_MS, text).unref())
+}
+
 async function hold({ fence, signal }) {
   while (!zk.signal.aborted) {
     // All containers of a machine share this clock. It is read first, so the lease was valid at that time.
     const at = String(process.hrtime.bigint())
     if (signal.aborted) return
-    // The test has the address of the API server. A node that is cut off loses its reports.
-    const report = JSON.stringify({ pod: hostname(), path: PATH, fence, at })
-    socket.send(report, 9000, process.env.KUBERNETES_SERVICE_HOST, () => {})
+    report(JSON.stringify({ pod: hostname(), path: PATH, fence, at }))
     await pause(CHECK_MS)
   }
 }

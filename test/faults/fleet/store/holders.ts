@@ -35,7 +35,7 @@ export class Holders {
     const grants = this.#grants.get(path) ?? []
     const grant = grants.findLast(each => each.holder === holder && each.fence === fence)
     if (grant === undefined) grants.push({ holder, fence, from: report.at, until: report.at })
-    else grant.until = report.at
+    else if (report.at > grant.until) grant.until = report.at
     this.#grants.set(path, grants)
   }
 
