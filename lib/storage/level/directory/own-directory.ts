@@ -151,7 +151,7 @@ async function requireOwnOrEmpty(location: string, requireOwn: (identity: Storag
       'DATA_CORRUPT',
       `${location} holds the data of Apache ZooKeeper, which a peer does not read. Import them for one member: ` +
         `vivarium import ${location} --data-dir ${location} --id ID --ensemble NAME --yes. ` +
-        'Give the other members an empty directory.',
+        'Move the data of the other members aside, and give them an empty directory.',
     )
   throw new ZooKeeperError(
     'DATA_CORRUPT',
