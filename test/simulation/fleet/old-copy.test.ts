@@ -1,19 +1,22 @@
 /** A member whose volume is put back to a snapshot, and the events that must not be taken for that. */
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/index.js'
+import type { PeerId } from '../../../lib/model/ids.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import { Piloted } from './piloted.js'
 import { type Story, storeRun } from './store/store-run.js'
 
 /** Resolves with the function that puts the snapshot back. The machine must be down for both. */
-async function snapshotOf({ disk }: VirtualPeer): Promise<() => Promise<void>> {
+async function snapshotOf(machine: VirtualPeer, target = machine): Promise<() => Promise<void>> {
+  const { disk } = machine
   const { identity, epochs, suffix } = await disk.open()
   const [checkpoint, notes, chunks] = [await disk.store.readSnapshot(), [...disk.notes], [] as Uint8Array[]]
   for await (const chunk of checkpoint.chunks) chunks.push(chunk)
   await checkpoint.close()
   await disk.store.close()
   return async () => {
+    const { disk } = target
     disk.wipe()
     disk.location({ alive: true } as VirtualProcess, false).storage(identity.peer, identity.incarnation)
     await disk.open()
@@ -62,7 +65,9 @@ class Grown extends Piloted {
   }
 
   async expectRefusal(): Promise<void> {
-    expect(await this.open().then(() => 'opens', String)).to.match(/HISTORY_CONFLICT.* old copy.* empty directory/)
+    expect(await this.open().then(() => 'opens', String)).to.match(
+      /HISTORY_CONFLICT.* old copy.* Compare.* aside.* empty directory/,
+    )
   }
 }
 
@@ -124,6 +129,33 @@ describe('a member that must not be stopped as an old copy', function () {
     await fleet.join(4)
     await fleet.join(1)
     expect(fleet.machine(1).opened!.view.children('/')).to.include('later')
+  })
+
+  it('goes on as the only voter, with its standby, beside a clone of its volume that has got other voters', async () => {
+    const fleet = new Piloted(5, number => ({
+      bootstrap: number === 1 ? 'single' : undefined,
+      autopilot: { promoteAfterMs: 500 },
+    }))
+    const { network } = fleet.world
+    await fleet.join(1, 2)
+    await fleet.pass(3000)
+    fleet.crash(1)
+    await (await snapshotOf(fleet.machine(1), fleet.machine(3)))()
+    await fleet.join(1)
+    await fleet.pass(3000)
+    for (const [one, other] of [1, 2].flatMap(id => [3, 4, 5].map(clone => [id, clone] as PeerId[]))) {
+      network.reject(one!, other!)
+      network.reject(other!, one!)
+    }
+    await fleet.join(3, 4, 5)
+    await fleet.pass(5000)
+    const production = [1, 2].map(number => fleet.machine(number).opened!)
+    const { memberList } = production[0]!
+    expect(fleet.machine(3).opened!.status.members.filter(({ role }) => role === 'participant')).to.have.length(3)
+    network.heal()
+    await fleet.pass(30_000)
+    for (const { status } of production) expect(status).to.deep.include({ serving: true, error: undefined, memberList })
+    expect(production[0]!.health().causes.map(({ code }) => code)).to.include('two-ensembles')
   })
 
   it('goes on with a repair that had reached the list in which it was the only voter', async () => {

@@ -151,6 +151,7 @@ export class Instance extends Supervised {
       ...{ time, store, machine, network, random: this.#random, logger: fleet.loggerOf(machine.id) },
       // `VIVARIUM_JOIN` would give this too, but it takes no virtual address.
       options: { ...(options.join && { bootstrap: { expect: 3 } }), ...ofMachine, ...options },
+      choosesAddress: setting.choosesAddress,
       failed: error => this.#failed(error),
       exited: () => this.#exited(),
     })

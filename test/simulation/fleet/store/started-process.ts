@@ -5,12 +5,14 @@ import type { Logger } from '../../../../lib/platform/logger.js'
 import { attachBusNetwork } from '../../../../lib/platform/transport/bus-network.js'
 import type { BackendDependencies, OpenPeer } from '../../../../lib/start/backend.js'
 import { type Runtime, takeInstance } from '../../../../lib/start/instance.js'
+import type { OwnOptions } from '../../../../lib/start/own-options.js'
 import { type Machine, openOwnPeer } from '../../../../lib/start/own-peer.js'
 import { memberOptions } from '../../../../lib/start/peer-variables.js'
 import type { StartOptions } from '../../../../lib/start/start-options.js'
 import type { StartedClient } from '../../../../lib/start/started-client.js'
 import { virtualBusNetwork } from '../../../../lib/testing/virtual/virtual-bus-network.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+import { VirtualAddress } from './addresses/virtual-address.js'
 import { openInThread, type ThreadDependencies } from './peer-thread.js'
 import type { VirtualStore } from './virtual-store.js'
 
@@ -19,6 +21,7 @@ interface ProcessDependencies extends Omit<ThreadDependencies, 'process' | 'main
   readonly logger: Logger
   /** They override the options that the variables give. */
   readonly options: Partial<PeerOptions>
+  readonly choosesAddress?: boolean | undefined
   exited(): void
 }
 
@@ -33,11 +36,13 @@ export class StartedProcess {
   readonly process: VirtualProcess
   readonly mainThread: VirtualProcess
   readonly signals = new EventEmitter()
+  readonly address: VirtualAddress
   readonly #dependencies: ProcessDependencies
 
   constructor(dependencies: ProcessDependencies) {
     const { time, random, machine, network } = dependencies
     this.#dependencies = dependencies
+    this.address = new VirtualAddress(machine)
     this.process = new VirtualProcess(time, { timerLateMs: () => random.between(0, 2) })
     this.mainThread = this.process.thread({ offsetMs: random.below(1_000_000), sleeps: true }, () => undefined)
     attachBusNetwork(this.mainThread.clock, virtualBusNetwork(network, machine.addressNumber, this.mainThread))
@@ -81,7 +86,7 @@ export class StartedProcess {
     exited()
   }
 
-  #options({ variables, logger, signal }: BackendDependencies): { make(): PeerOptions } {
+  #options({ variables, logger, signal }: BackendDependencies): OwnOptions {
     const { machine, network, random, store, options } = this.#dependencies
     const { peer, tcp } = memberOptions(variables)
     variables.throwIfRefused()
@@ -92,6 +97,6 @@ export class StartedProcess {
       storeSecret: tcp.secret,
       ...options,
     })
-    return { make }
+    return { make, ...(this.#dependencies.choosesAddress && { movable: this.address }) }
   }
 }

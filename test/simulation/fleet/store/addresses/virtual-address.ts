@@ -1,0 +1,34 @@
+import type { PeerId } from '../../../../../lib/model/ids.js'
+import type { MovableAddress } from '../../../../../lib/start/own-network.js'
+import type { VirtualPeer } from '../../../../../lib/testing/virtual/virtual-peer.js'
+
+/** The address that a process has chosen. A story takes it away, and gives the machine another. */
+export class VirtualAddress implements MovableAddress {
+  isGone = false
+  gained: PeerId | undefined
+  readonly #machine: VirtualPeer
+
+  constructor(machine: VirtualPeer) {
+    this.#machine = machine
+  }
+
+  get current(): string {
+    return `10.0.0.${this.#machine.addressNumber}`
+  }
+
+  isHeld(): boolean {
+    return !this.isGone
+  }
+
+  next(): string | undefined {
+    return this.gained && `10.0.0.${this.gained}`
+  }
+
+  renew(): boolean {
+    if (!this.isGone || this.gained === undefined) return !this.isGone
+    this.#machine.addressNumber = this.gained
+    this.gained = undefined
+    this.isGone = false
+    return true
+  }
+}
