@@ -22,6 +22,8 @@ export class SnapshotCheck {
   readonly #sessions = new DigestSum()
   /** With it, the decoder copies no short data. */
   readonly #source = { view: new DataView(new ArrayBuffer(0)), dataStart: 0, dataBytes: 0, pathBytes: 0, pathState: 0 }
+  /** The chunks that are not checked to their end. */
+  readonly #unfinished: SnapshotChunkReader[] = []
   #error: unknown
 
   constructor(header: SnapshotHeader) {
@@ -30,20 +32,29 @@ export class SnapshotCheck {
     for (const path of SYSTEM_PATHS.filter(isCounted)) this.#znodes.add(path, systemZnode(path))
   }
 
-  /** Never throws. */
-  add(chunk: Uint8Array): void {
+  /**
+   * Checks the rest of the earlier chunks, and then `chunk`. Never throws.
+   * @param isOver asked after each entry. If it is true, the call returns false, and a later one continues.
+   */
+  add(chunk?: Uint8Array, isOver?: () => boolean): boolean {
     try {
-      for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
-        if (entry.kind === 'session') this.#sessions.add(sessionChecksum(decodeSession(entry.value())))
+      if (chunk !== undefined) this.#unfinished.push(new SnapshotChunkReader(chunk))
+      for (let entry = this.#unfinished[0]; entry !== undefined; entry = this.#unfinished[0]) {
+        if (!entry.next()) this.#unfinished.shift()
+        else if (entry.kind === 'session') this.#sessions.add(sessionChecksum(decodeSession(entry.value())))
         else this.#addZnode(entry.key(), entry)
+        if (isOver?.()) return false
       }
     } catch (error) {
       this.#error ??= error
+      this.#unfinished.length = 0
     }
+    return true
   }
 
   /** Called after the last chunk. A format that is too new is no damage: the reader of the chunks reports it. */
   isDamaged(): boolean {
+    this.add()
     if (this.#error !== undefined) return !hasCode(this.#error, 'DATA_TOO_NEW')
     const { stat, acl, system } = this.#znodes
     const found = { ...[stat.value, acl.value, this.#sessions.value].reduce(addDigests), system: system.value }

@@ -3,6 +3,7 @@
  * end.
  *
  * - A link is paused while more than WINDOW_BYTES of it wait for the store (L4, R2).
+ * - It is also paused between the time slices of the digest's check. So the check is complete when the end arrives.
  * - If the link closes before the end, the snapshot is aborted and leaves the store as it was.
  * - So is one that does not match its digest. A leader of release 0.8 or earlier does not check what it sends (D15).
  */
@@ -12,6 +13,7 @@ import type { Input } from '../../core/input.js'
 import { decodeHistory, SNAPSHOT_HISTORY_BYTES } from '../../model/codec/history-image.js'
 import type { LinkId } from '../../model/ids.js'
 import type { HistoryImage } from '../../model/tree/history-piece.js'
+import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { Storage } from '../../storage/storage.js'
 import type { SnapshotCheck } from './snapshot-check.js'
@@ -20,11 +22,14 @@ type InstallEffect = Extract<Effect, { readonly kind: 'installSnapshot' }>
 type Check = Pick<SnapshotCheck, 'add' | 'isDamaged'>
 
 const WINDOW_BYTES = 2 * 1024 * 1024
+const CHECK_SLICE_MS = 4
 /** The sender's limit does not count ACLs, authors and filters. */
 const HISTORY_BYTES_MAX = 4 * SNAPSHOT_HISTORY_BYTES
 
 interface Stream {
   readonly check: Check | undefined
+  /** The time that the check has taken since it last yielded. Many chunks can arrive in one turn of the event loop. */
+  checkedMs: number
   readonly history: Uint8Array[]
   historyBytes: number
   readonly chunks: Uint8Array[]
@@ -36,6 +41,7 @@ interface Stream {
 
 interface SnapshotReceiverDependencies {
   readonly storage: Pick<Storage, 'installSnapshot' | 'znodeHistory'>
+  readonly clock: Pick<Clock, 'now' | 'afterLoop'>
   readonly logger?: Pick<Logger, 'warn'>
   /** Resolves when no checkpoint is in progress. A checkpoint and an installation never overlap. */
   readonly checkpointSettled: () => Promise<void>
@@ -64,6 +70,7 @@ export class SnapshotReceiver {
     for (const [other, { state }] of this.#streams) if (state === 'ended') this.#streams.delete(other)
     this.#streams.set(link, {
       check,
+      checkedMs: 0,
       history: [],
       historyBytes: 0,
       chunks: [],
@@ -78,15 +85,34 @@ export class SnapshotReceiver {
   chunk(link: LinkId, bytes: Uint8Array): boolean {
     const stream = this.#streams.get(link)
     if (stream?.state !== 'open') return false
-    stream.check?.add(bytes)
     stream.chunks.push(bytes)
     stream.bytes += bytes.byteLength
-    if (stream.bytes > WINDOW_BYTES && !stream.paused) {
-      stream.paused = true
-      this.#dependencies.pause(link)
-    }
+    this.#check(link, stream, bytes)
     stream.wake?.()
     return true
+  }
+
+  /** Runs the check for the rest of its time slice. */
+  #check(link: LinkId, stream: Stream, chunk?: Uint8Array): void {
+    const { clock } = this.#dependencies
+    const began = clock.now() - stream.checkedMs
+    const isOver = (): boolean => {
+      stream.checkedMs = clock.now() - began
+      return stream.checkedMs >= CHECK_SLICE_MS
+    }
+    if (stream.check?.add(chunk, isOver) === false)
+      clock.afterLoop(() => {
+        stream.checkedMs = 0
+        if (stream.state !== 'broken') this.#check(link, stream)
+      })
+    this.#pauseOrResume(link, stream)
+  }
+
+  #pauseOrResume(link: LinkId, stream: Stream): void {
+    const paused = stream.checkedMs >= CHECK_SLICE_MS || stream.bytes > WINDOW_BYTES / (stream.paused ? 2 : 1)
+    if (paused === stream.paused) return
+    stream.paused = paused
+    this.#dependencies[paused ? 'pause' : 'resume'](link)
   }
 
   /** As `chunk`, for a part of the znode history. */
@@ -133,10 +159,7 @@ export class SnapshotReceiver {
       if (chunk !== undefined) {
         await installer.write(chunk)
         stream.bytes -= chunk.byteLength
-        if (stream.paused && stream.bytes * 2 <= WINDOW_BYTES) {
-          stream.paused = false
-          this.#dependencies.resume(effect.link)
-        }
+        this.#pauseOrResume(effect.link, stream)
       } else if (stream.state === 'ended') {
         const image = await installer.finish(this.#historyOf(stream))
         if (this.#streams.get(effect.link) === stream) this.#streams.delete(effect.link)

@@ -1,9 +1,13 @@
 import { expect } from 'chai'
 import type { Input } from '../../../../lib/core/input.js'
+import { Replica } from '../../../../lib/core/replica.js'
+import { SnapshotCheck } from '../../../../lib/host/log/snapshot-check.js'
 import { SnapshotReceiver } from '../../../../lib/host/log/snapshot-receiver.js'
 import type { LinkId, OperationNumber } from '../../../../lib/model/ids.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { chunksOf } from '../../../../lib/storage/snapshot-chunks.js'
 import { settled } from '../../../support/virtual-clock.js'
 
 const link = 3 as LinkId
@@ -17,10 +21,15 @@ describe('snapshot receiver', () => {
   let release: (() => void) | undefined
   let slow: boolean
   let receiver: SnapshotReceiver
+  let afterLoop: (() => void)[]
   beforeEach(() => {
     calls = []
+    afterLoop = []
+    let now = 0
     slow = false
     receiver = new SnapshotReceiver({
+      // Each reading takes a millisecond, so a time slice has four entries.
+      clock: { now: () => now++, afterLoop: callback => afterLoop.push(callback) },
       storage: {
         installSnapshot: async header => {
           calls.push(`install ${header.zxid.epoch}.${header.zxid.counter}`)
@@ -77,6 +86,57 @@ describe('snapshot receiver', () => {
     receiver.end(link)
     await done
     expect(calls.filter(call => call === 'pause')).to.have.length(1)
+  })
+
+  describe('with a check of the digest', () => {
+    /** Begins a snapshot of `count` znodes, and returns a chunk for each `perChunk` of them. */
+    async function begun(count: number, perChunk: number): Promise<Uint8Array[]> {
+      const replica = Replica.empty()
+      const made = { data: null, acl: OPEN_ACL_UNSAFE, owner: undefined }
+      for (let n = 1; n <= count; n++) replica.tree.create(`/${n}`, made, n, begin.zxid, 0)
+      const nodes = [...replica.tree.entries()]
+      const chunks: Uint8Array[] = []
+      while (nodes.length > 0) for await (const chunk of chunksOf(nodes.splice(0, perChunk), [])) chunks.push(chunk)
+      receiver.begin(link, new SnapshotCheck({ ...begin, digest: replica.digest }))
+      return chunks
+    }
+
+    it('pauses the link between time slices, until the chunk is checked', async () => {
+      const [chunk] = await begun(36, 40)
+      receiver.chunk(link, chunk!)
+      let turns = 0
+      for (; afterLoop.length > 0; turns++) {
+        expect(calls).to.deep.equal(['pause'])
+        afterLoop.shift()!()
+      }
+      expect(turns).to.equal(10)
+      expect(calls).to.deep.equal(['pause', 'resume'])
+      expect(receiver.end(link)).to.equal(true)
+    })
+
+    it('counts the chunks of one turn towards one time slice', async () => {
+      const [first, second] = await begun(1, 1)
+      receiver.chunk(link, first!)
+      expect(calls).to.deep.equal([])
+      receiver.chunk(link, second!)
+      expect(calls).to.deep.equal(['pause'])
+    })
+
+    it('D15: checks every entry before the end, also if a transport delivers frames during a pause', async () => {
+      for (const chunk of await begun(36, 20)) receiver.chunk(link, chunk)
+      expect(receiver.end(link), 'complete').to.equal(true)
+      const [first] = await begun(36, 20)
+      receiver.chunk(link, first!)
+      expect(receiver.end(link), 'without its last chunk').to.equal(false)
+    })
+
+    it('ends the check when the link closes', async () => {
+      const [chunk] = await begun(36, 40)
+      receiver.chunk(link, chunk!)
+      receiver.linkClosed(link)
+      afterLoop.shift()!()
+      expect(afterLoop).to.deep.equal([])
+    })
   })
 
   it('aborts when the link closes before the end', async () => {
