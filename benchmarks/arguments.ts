@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ROWS } from './questions/everyday/measurements.js'
+import { ROWS as MEASURED_ROWS } from './questions/everyday/measurements.js'
+import { REST_ROW } from './questions/everyday/resident.js'
 
 export interface BenchArguments {
   /** The questions to run. Empty: the default ones. */
@@ -19,7 +20,6 @@ export interface BenchArguments {
   readonly out: string
   readonly zookeeper: string | undefined
   readonly etcd: string | undefined
-  readonly node: string | undefined
   readonly former: string | undefined
 }
 
@@ -32,6 +32,7 @@ interface Bounds {
   readonly whole: boolean
 }
 
+const ROWS = [...MEASURED_ROWS, REST_ROW]
 const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000' } as const
 /** For `--quick`. These questions need only Node.js. */
 const QUICK = { names: ['everyday', 'transports'], args: ['--alone', '--seconds=1', '--rounds=1', '--settle=8'] }
@@ -60,11 +61,10 @@ export function parseArguments(args: readonly string[], known: readonly string[]
   const unknownRow = rows?.find(row => !ROWS.includes(row))
   if (unknownRow !== undefined)
     throw new BadArguments(`There is no row ${unknownRow}. The rows are: ${ROWS.join(', ')}`)
-  const { full, alone, out, zookeeper, etcd, node, former } = values
+  const { full, alone, out, zookeeper, etcd, former } = values
   requireFile('zookeeper', zookeeper, 'lib')
   requireFile('etcd', etcd, 'etcd')
   requireFile('former', former, 'dist/lib/index.js')
-  if (node !== undefined && !existsSync(node)) throw new BadArguments(`--node ${node}: there is no such file`)
   return {
     names: quick && positionals.length === 0 ? QUICK.names : positionals,
     seconds: numberIn('seconds', values.seconds),
@@ -78,7 +78,6 @@ export function parseArguments(args: readonly string[], known: readonly string[]
     out,
     zookeeper,
     etcd,
-    node,
     former,
   }
 }
@@ -102,7 +101,6 @@ function parsed(args: readonly string[]) {
         out: { type: 'string', default: 'bench-report' },
         zookeeper: { type: 'string' },
         etcd: { type: 'string' },
-        node: { type: 'string' },
         former: { type: 'string' },
       },
     })

@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { progressLine } from '../lib/cli/bench/report/progress.js'
+import { RELEASE } from '../lib/model/release.js'
 import { Contest, type ContestOptions } from './contest.js'
 import { Elections } from './elections.js'
 import { hardware } from './machine.js'
@@ -42,9 +43,10 @@ export async function compare(
   const figures: Figure[] = []
   const command = process.argv.length > 2 ? `npm run bench -- ${process.argv.slice(2).join(' ')}` : 'npm run bench'
   const [machine, at] = [hardware(), new Date().toISOString()]
+  const versions = { release: RELEASE, node: process.versions.node }
   const ask = async (question: string, contest: Contest | undefined, work: () => Promise<readonly Figure[]>) => {
     const answer = await watchdog.over(elections.unlessFailed(question, contest?.running ?? new Map(), work))
-    figures.push(...(answer ?? []).map(figure => ({ ...figure, question })))
+    figures.push(...(answer ?? []).map(figure => ({ ...versions, ...figure, question })))
     const [programs, absent, notes] = [[...lineUp.programs], [...lineUp.absent], [...lineUp.notes]]
     // An interrupted run keeps what it has measured.
     const { isBrief = false, rows } = options

@@ -2,7 +2,7 @@
  * The contestants of a run, and the order in which they are measured.
  * All ensembles stay up for the whole run. A measurement begins when they are idle.
  */
-import { type ChildProcess, execFileSync, fork } from 'node:child_process'
+import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -30,7 +30,7 @@ export interface ContestOptions {
   readonly settleMs: number
   /** Calls in flight, instead of those that a question chooses. */
   readonly inFlight?: readonly number[] | undefined
-  /** `everyday` and `round-trip` take only the measurements that have one of these rows. */
+  /** `everyday`, `round-trip` and `rss` take only the measurements that have one of these rows. */
   readonly rows?: readonly string[] | undefined
   /** Znodes of the largest tree. */
   readonly nodes: number
@@ -41,13 +41,11 @@ export interface ContestOptions {
   /** Folders of other versions. @default Debian's packages */
   readonly zookeeper?: string | undefined
   readonly etcd?: string | undefined
-  /** The binary of Node.js for the contestant `LTS`. */
-  readonly node?: string | undefined
   /** A built checkout of vivarium, for the contestant `former`. */
   readonly former?: string | undefined
   /** The options of vivarium's peers. @default those of Peer.open */
   readonly peer?: Partial<PeerOptions>
-  /** Only vivarium runs, on this Node.js. */
+  /** Only vivarium runs. */
   readonly alone?: boolean
   /** The contestant `start` takes part. */
   readonly withStart?: boolean
@@ -56,15 +54,6 @@ export interface ContestOptions {
   readonly elections: Elections
   /** Gets the name and version of each program, the reason for each that is left out, and notes for the reader. */
   readonly lineUp?: Readonly<Record<'programs' | 'absent' | 'notes', Set<string>>>
-}
-
-/** The binary of the contestant `LTS`. Undefined if it does not take part, or if it is the Node.js that runs. */
-export function newerNode({ node, alone, lineUp }: ContestOptions): string | undefined {
-  if (node === undefined || alone) return undefined
-  const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
-  if (version === process.version) return undefined
-  lineUp?.programs.add(`LTS is Node.js ${version}`)
-  return node
 }
 
 /**
@@ -128,16 +117,14 @@ export class Contest {
       return join(directory, name)
     }
     const { alone, withStart, peer = {}, lineUp } = options
-    const node = newerNode(options)
-    const [vivarium, LTS, ZooKeeper, etcd, start] = await Promise.all([
+    const [vivarium, ZooKeeper, etcd, start] = await Promise.all([
       startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium') }),
-      node === undefined ? undefined : startVivarium(await folder('lts'), shape, { options: peer, node }),
       alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
       alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
       withStart ? startApplications(await folder('start')) : undefined,
     ])
     const others: [Contestant, Ensemble][] = []
-    for (const [who, started] of Object.entries({ LTS, ZooKeeper, etcd })) {
+    for (const [who, started] of Object.entries({ ZooKeeper, etcd })) {
       if (typeof started === 'string') lineUp?.absent.add(`${who} is ${started}`)
       else if (started !== undefined) others.push([who as Contestant, started])
     }
@@ -149,7 +136,7 @@ export class Contest {
   /** Runs `work` on new ensembles, which end with it. For another shape, or for data that would burden the others. */
   async apart<T>(shape: Shape, work: (contest: Contest) => Promise<T>): Promise<T> {
     this.options.progress(`starting ensembles of ${shape.voters} voters and ${shape.observers} observers`)
-    await using contest = await Contest.open({ ...this.options, node: undefined, withStart: false }, shape)
+    await using contest = await Contest.open({ ...this.options, withStart: false }, shape)
     return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
   }
 

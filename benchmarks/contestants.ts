@@ -1,11 +1,11 @@
 /** The names of everything that is measured, in the order of the columns of a table. */
 
 /**
- * `vivarium` is its client port, loaded as ZooKeeper is. `LTS` is the same on the newest Node.js LTS.
+ * `vivarium` is its client port, loaded as ZooKeeper is.
  * `embedded` is the ensemble of `vivarium`, loaded inside its members. `start` is three members of `start()` with its
  * defaults, loaded in the same way. `minimal` is three Node.js processes that do only the I/O of a write.
  */
-const SERVERS = ['vivarium', 'LTS', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
+const SERVERS = ['vivarium', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 /**
@@ -13,11 +13,14 @@ export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'
  * another version of vivarium.
  */
 const SERVICES = ['in-memory', 'former', 'on-disks', 'bare'] as const
+/** `in-memory` on each of these versions. */
+const NODES = ['node-24', 'node-20'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
 /** Ensembles of `vivarium bench`: 3, 5 or 7 voters, and three voters with 2 or 4 observers. */
 export const SHAPES = ['voters-3', 'voters-5', 'voters-7', 'observers-2', 'observers-4'] as const
 export const CONTESTANTS = [
   ...SERVICES,
+  ...NODES,
   ...SERVERS,
   'PostgreSQL',
   'Redis',

@@ -74,8 +74,7 @@ export async function costRatios(
 /** The cost of each of `OPERATIONS`. */
 async function measure(which: string, programs: string, directory: string, generator: ChildProcess): Promise<number[]> {
   const starts: number[] = []
-  while (starts.length < STARTS)
-    starts.push((await startAboveBare(process.execPath, join(programs, 'programs/first-write.js'))).cpuMs)
+  while (starts.length < STARTS) starts.push((await startAboveBare(join(programs, 'programs/first-write.js'))).cpuMs)
   const costs = [median(starts)]
   const program = join(programs, 'ensembles/vivarium-member.js')
   const ensemble = await startVivarium(directory, THREE_VOTERS, { program })
@@ -91,7 +90,8 @@ async function measure(which: string, programs: string, directory: string, gener
       await elections.repeating(name, new Map([[`vivarium (${which})`, ensemble]]), () => costOf(job, generator)),
     )
   await ensemble.stop()
-  await using service = await Service.start('in-memory', [directory], join(programs, 'questions/everyday/instance.js'))
+  const program = join(programs, 'questions/everyday/instance.js')
+  await using service = await Service.start('in-memory', [directory], { program })
   const bare = bareMiB()
   const largest = (field: 'now' | 'peak') => Math.max(...service.pids.map(pid => residentMiB(pid)[field])) - bare
   const atRest = largest('now')

@@ -1,7 +1,7 @@
 /** The command line of the benchmarks, which benchmarks/README.md explains. */
 import { BadArguments, type BenchArguments, parseArguments } from './arguments.js'
 import { compare } from './comparison.js'
-import { ifInstalled, NODE, ZOOKEEPER } from './peers/installed.js'
+import { ifInstalled, ZOOKEEPER } from './peers/installed.js'
 import { endAllAtExit } from './processes.js'
 import { questions } from './questions/all.js'
 
@@ -17,7 +17,6 @@ await compare(asked, {
   ms: given.seconds * 1000,
   settleMs: given.settle * 1000,
   zookeeper: given.zookeeper ?? ifInstalled(ZOOKEEPER),
-  node: given.node ?? (isBrief ? undefined : ifInstalled(NODE)),
 })
 
 function argumentsOrExit(): BenchArguments {

@@ -16,6 +16,10 @@ export interface Figure {
   readonly better?: 'higher' | 'lower'
   /** The name of its question. The run sets it. */
   readonly question?: string
+  /** The version of vivarium. The run sets it. */
+  readonly release?: string
+  /** The version of Node.js. The run sets its own, which all processes have unless a question says otherwise. */
+  readonly node?: string
   /** Figures with other contestants than the servers name a table of their own. */
   readonly table?: string
   /** False if the CPU time of the servers had not settled before the measurement. */

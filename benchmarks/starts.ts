@@ -27,11 +27,11 @@ export interface Start extends Omit<Started, 'at'> {
  * The start of a peer, less that of bare Node.js just before it.
  * @param thread the peer has a thread of its own
  */
-export async function startAboveBare(node = process.execPath, program = OWN_PROGRAM, thread = false): Promise<Start> {
+export async function startAboveBare(program = OWN_PROGRAM, thread = false): Promise<Start> {
   const folder = await temporaryFolder()
   try {
-    const bare = await timed(node, [program])
-    const peer = await timed(node, [program, join(folder, 'data'), ...(thread ? ['thread'] : [])])
+    const bare = await timed([program])
+    const peer = await timed([program, join(folder, 'data'), ...(thread ? ['thread'] : [])])
     const above = (key: keyof Start) => peer[key] - bare[key]
     return { ms: above('ms'), cpuMs: above('cpuMs'), mib: above('mib'), files: above('files') }
   } finally {
@@ -39,9 +39,9 @@ export async function startAboveBare(node = process.execPath, program = OWN_PROG
   }
 }
 
-async function timed(node: string, args: readonly string[]): Promise<Start> {
+async function timed(args: readonly string[]): Promise<Start> {
   const begun = monotonicMs()
-  const { stdout } = await promisify(execFile)(node, args)
+  const { stdout } = await promisify(execFile)(process.execPath, args)
   const { at, ...rest } = JSON.parse(stdout.split('\n').at(-1)!) as Started
   return { ms: at - begun, ...rest }
 }

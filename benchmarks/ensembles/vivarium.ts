@@ -47,8 +47,6 @@ export interface VivariumOptions {
   readonly program?: string | undefined
   /** The options of each peer. @default those of Peer.open */
   readonly options?: Partial<PeerOptions>
-  /** The binary of Node.js. @default the one that runs */
-  readonly node?: string
   /** @default loopback */
   readonly network?: Network
   readonly callsStart?: boolean
@@ -91,13 +89,7 @@ export function startApplications(directory: string): Promise<Applications> {
 export async function startVivarium(
   directory: string,
   shape: Shape,
-  {
-    program = OWN_MEMBER,
-    options = {},
-    network = LOOPBACK,
-    node = process.execPath,
-    callsStart = false,
-  }: VivariumOptions = {},
+  { program = OWN_MEMBER, options = {}, network = LOOPBACK, callsStart = false }: VivariumOptions = {},
 ): Promise<VivariumEnsemble> {
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
@@ -112,7 +104,7 @@ export async function startVivarium(
     const at = monotonicMs()
     const clientPort = ports[server]!
     const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort, callsStart }
-    const child = startMember(program, { ...config, ...more, voters: shape.voters }, [...network.prefix(server), node])
+    const child = startMember(program, { ...config, ...more, voters: shape.voters }, network.prefix(server))
     const member: Member = { child, status: undefined }
     members.set(server, member)
     child.on('message', (message: MemberStatus | Answer) => {
@@ -184,9 +176,9 @@ export function leadershipOf(
   return agree ? { server: leads[0], epoch } : undefined
 }
 
-function startMember(program: string, config: MemberConfig, command: readonly string[]): ChildProcess {
+function startMember(program: string, config: MemberConfig, prefix: readonly string[]): ChildProcess {
   const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config.id)]
-  const [execPath, ...execArgv] = [...command, ...flags] as [string, ...string[]]
+  const [execPath, ...execArgv] = [...prefix, process.execPath, ...flags] as [string, ...string[]]
   const stdio: ('ignore' | 'inherit' | 'ipc')[] = ['ignore', 'inherit', 'inherit', 'ipc']
   return owned(
     fork(program, [JSON.stringify(config)], { ...OWN_GROUP, execPath, execArgv, stdio, serialization: 'advanced' }),

@@ -1,5 +1,5 @@
 /**
- * `.ci/install bench-peers`: gets ZooKeeper 3.9 from Maven Central, and the newest Node.js LTS from npm.
+ * `.ci/install bench-peers`: gets ZooKeeper 3.9 from Maven Central, and Node.js 24 and 20 from npm.
  * What cannot be had is reported. The benchmarks then use Debian's ZooKeeper, and only the running Node.js.
  */
 import { spawnSync } from 'node:child_process'
@@ -7,9 +7,8 @@ import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { install } from '../../test/release/node-versions/install.js'
 import { ROOT } from '../root.js'
-import { NODE, ZOOKEEPER } from './installed.js'
+import { NODES, nodeBinary, ZOOKEEPER } from './installed.js'
 
-const NODE_LTS = '24.24.0'
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
 
 const pom = join(ROOT, 'benchmarks/peers/pom.xml')
@@ -25,11 +24,13 @@ else {
   console.log(`skipped: ZooKeeper 3.9 (${reason}). The benchmarks use Debian's package`)
 }
 
-const node = await install(NODE_LTS)
-if ('skipped' in node) console.log(`skipped: ${node.skipped}`)
-else {
-  mkdirSync(dirname(NODE), { recursive: true })
-  rmSync(NODE, { force: true })
-  symlinkSync(node.binary, NODE)
-  console.log(`Node.js ${node.version}: ${NODE}`)
+for (const [name, version] of Object.entries(NODES)) {
+  const [node, link] = [await install(version), nodeBinary(name)]
+  if ('skipped' in node) console.log(`skipped: ${node.skipped}`)
+  else {
+    mkdirSync(dirname(link), { recursive: true })
+    rmSync(link, { force: true })
+    symlinkSync(node.binary, link)
+    console.log(`Node.js ${node.version}: ${link}`)
+  }
 }

@@ -14,6 +14,7 @@ import { counting } from './counting.js'
 import { memory } from './ensemble/memory.js'
 import { sizes } from './ensemble/sizes.js'
 import { everyday } from './everyday/everyday.js'
+import { nodeVersions } from './everyday/node-versions.js'
 import { resident } from './everyday/resident.js'
 import { cutOff, failover } from './failover/failover.js'
 import { fleet } from './fleet/fleet.js'
@@ -34,6 +35,7 @@ export const questions: readonly (Question | FreshQuestion)[] = [
   everyday,
   roundTrip,
   resident,
+  nodeVersions,
   transports,
   sizes,
   start,

@@ -5,6 +5,7 @@
  * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
  * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
  * - `run` names the command, the machine and the programs behind those figures.
+ * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
 import type { Figure } from '../question.js'
 import { type Row, rowsOf, shown } from './comparisons.js'
@@ -19,7 +20,7 @@ const NOT_MEASURED = 'Not measured in this run.'
  * @param reports a row comes from the last one among those with the most contestants for it. So the warm-up of a run
  * with `--alone` does not hide the peers.
  * @param isPartial only the places for which the reports have every name change. The figures of a run with
- * `--rows` join the rows that a table has.
+ * `--rows` join the rows that a table has, if its versions are the same.
  */
 export function filledPage(page: string, reports: readonly Report[], isPartial = false): string {
   const ids = new Set(reports.flatMap(({ figures }) => figures.map(({ id }) => id)))
@@ -32,12 +33,22 @@ export function filledPage(page: string, reports: readonly Report[], isPartial =
     const byName = names.split(' ').map(name => all.filter(({ id, question }) => [id, question].includes(name)))
     const named = byName.flat()
     const sources = reports.filter(({ figures }) => named.some(each => figures.includes(each)))
-    const addsRows = ['figures', 'summary'].includes(kind) && sources.some(({ rows }) => rows !== undefined)
-    if (isPartial && !addsRows && !byName.every(some => some.length > 0)) return place
+    const hasEveryName = byName.every(some => some.length > 0)
+    // A summary names its rows. The names of other tables are questions, of which `--rows` measures only a part.
+    const addsRows =
+      (kind === 'figures' || (kind === 'summary' && !hasEveryName)) && sources.some(({ rows }) => rows !== undefined)
+    const versions = kind === 'run' ? [] : versionsOf(named)
+    if (addsRows ? !versions.every(line => place.split('\n').includes(line)) : isPartial && !hasEveryName) return place
     const measured = CONTENTS[kind](named, sources)
     const lines = addsRows ? joinedTables(place.split('\n'), measured) : measured
-    return [place.split('\n', 1)[0], '', ...lines, '', '<!-- end -->'].join('\n')
+    return [place.split('\n', 1)[0], '', ...lines, ...versions, '', '<!-- end -->'].join('\n')
   })
+}
+
+/** The lines below a table. */
+function versionsOf(figures: readonly Figure[]): string[] {
+  const all = (key: 'release' | 'node') => [...new Set(figures.flatMap(figure => figure[key] ?? []))].join(' and ')
+  return all('release') === '' ? [] : ['', `vivarium ${all('release')}, Node.js ${all('node')}`]
 }
 
 /** A later row replaces the one with its label, or comes last. The columns are those of the earlier table. */

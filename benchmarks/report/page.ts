@@ -37,7 +37,7 @@ const ABOUT_SERVERS = `<h2>How to compare the servers</h2>
 <ul>
 <li>Every server syncs to disk before it acknowledges a write. All servers and the load share this machine.</li>
 <li><b>vivarium</b> is its client port. It and ZooKeeper get the same load from the same generator.</li>
-<li><b>LTS</b> is vivarium on the newest Node.js LTS. † marks servers whose CPU time had not settled.</li>
+<li>† marks servers whose CPU time had not settled.</li>
 <li><b>embedded</b> is the same ensemble, loaded from inside its leader. The CPU time of the load is in the servers'.</li>
 <li><b>start</b> is three members of <code>start()</code> with its defaults, loaded from inside too.</li>
 <li><b>minimal</b> is three Node.js processes that do only the disk and network I/O of a write.</li>

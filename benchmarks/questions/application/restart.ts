@@ -17,7 +17,7 @@ export const restart: FreshQuestion = {
   title: 'How soon does a restarted server take writes, and how much of that is due to its tree?',
   async askFresh(options) {
     options.progress('starting new servers')
-    await using contest = await Contest.open({ ...options, node: undefined })
+    await using contest = await Contest.open(options)
     const nodes = treeSize(options)
     const tree = `${nodes.toLocaleString('en')} znodes`
     const turns = new Map<Contestant, () => Promise<number>>()

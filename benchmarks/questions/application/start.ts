@@ -2,7 +2,7 @@
  * Question: what does a lone peer on disk add to the start of Node.js, up to its first write?
  * The lone peer of the contestant `start` has a thread, as a member of `start()` does.
  */
-import { inTurns, newerNode } from '../../contest.js'
+import { inTurns } from '../../contest.js'
 import type { Contestant } from '../../contestants.js'
 import type { Figure, FreshQuestion } from '../../question.js'
 import { type Start, startAboveBare } from '../../starts.js'
@@ -21,9 +21,7 @@ export const start: FreshQuestion = {
   title: 'What does a lone peer on disk add to the start of Node.js, up to its first write?',
   async askFresh(options) {
     const turns = new Map<Contestant, () => Promise<Start>>([['vivarium', () => startAboveBare()]])
-    turns.set('start', () => startAboveBare(undefined, undefined, true))
-    const node = newerNode(options)
-    if (node !== undefined) turns.set('LTS', () => startAboveBare(node))
+    turns.set('start', () => startAboveBare(undefined, true))
     // The first start reads the files from the disk.
     for (const turn of turns.values()) await turn()
     const results = await inTurns({ ...options, rounds: STARTS_PER_ROUND * options.rounds }, 'start', turns)

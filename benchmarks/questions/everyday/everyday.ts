@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type ContestOptions, inTurns } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import { LOOPBACK, leaderLast, THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { startEtcd } from '../../ensembles/etcd.js'
 import { startPostgres } from '../../ensembles/postgres.js'
@@ -27,8 +28,8 @@ const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   PostgreSQL: 'one more server; its crash stops all calls and frees every lock, while the holders still work',
   Redis: 'one more server, nothing on disk; its crash stops all calls, and loses every lock, setting and item',
 }
-const WITH_QUEUE: readonly ServiceName[] = ['in-memory', 'former', 'on-disks', 'Redis']
-const WITHOUT_SHARED_VALUE: readonly ServiceName[] = ['former', 'bare']
+const WITHOUT_QUEUE: readonly Contestant[] = ['bare', 'etcd', 'PostgreSQL']
+const WITHOUT_SHARED_VALUE: readonly Contestant[] = ['former', 'bare']
 /** For the last contestant's work in the background. */
 const REST_MS = 200
 
@@ -93,7 +94,7 @@ export async function withServices(
   const services = new Map<ServiceName, Service>()
   try {
     for (const { name, places, instance } of products)
-      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, instance))
+      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, { program: instance }))
     return await ask(services, who => products.find(({ name }) => name === who)?.pids?.() ?? [])
   } finally {
     for (const service of services.values()) await service[Symbol.asyncDispose]()
@@ -143,14 +144,14 @@ async function startPeers(
   return peers.filter(each => each !== undefined)
 }
 
-async function measure(
+export async function measure(
   table: string,
   { rows, once, warmSpan, warmRate, needsQueue, needsSharedValue, run }: Measurement,
-  services: ReadonlyMap<ServiceName, Service>,
+  services: ReadonlyMap<Contestant, Service>,
   { ms, rounds, settleMs, progress, elections }: ContestOptions,
 ): Promise<Figure[]> {
   const able = [...services]
-    .filter(([who]) => !needsQueue || WITH_QUEUE.includes(who))
+    .filter(([who]) => !needsQueue || !WITHOUT_QUEUE.includes(who))
     .filter(([who]) => !needsSharedValue || !WITHOUT_SHARED_VALUE.includes(who))
   const turns = <T>(work: (service: Service) => Promise<T>) => {
     const turnOf = (service: Service) => (step: string) =>

@@ -10,6 +10,9 @@ const REST_MS = 15_000
 /** 150 s, so the empty parents of locks have come and gone twice. */
 const LOAD = { steps: 1500, stepMs: 100 }
 
+/** With `--rows`, the question ends before the load. */
+export const REST_ROW = 'rest'
+
 export const resident: FreshQuestion = {
   name: 'rss',
   title: 'How much resident memory does an instance need, at rest and under a steady load?',
@@ -37,6 +40,7 @@ export const resident: FreshQuestion = {
         }
         options.progress(`rss · ${who}`)
         read('resident-rest', 'at rest', 'now')
+        if (options.rows !== undefined) return
         await steadyLoad(service, LOAD)
         read('resident-peak', 'peak under load', 'peak')
       }

@@ -8,26 +8,33 @@ import type { ProductName, Steps } from './instance.js'
 const INSTANCES = 3
 const PROGRAM = fileURLToPath(new URL('./instance.js', import.meta.url))
 
+interface Launch {
+  /** instance.js of another build. */
+  readonly program?: string | undefined
+  /** The binary of another Node.js. */
+  readonly node?: string
+}
+
 type Result<Step extends keyof Steps> = Awaited<ReturnType<Steps[Step]>>
 
 export class Service implements AsyncDisposable {
   readonly #children: ChildProcess[] = []
   readonly #fork: (instance: number) => ChildProcess
 
-  private constructor(product: ProductName, places: readonly string[], program: string) {
+  private constructor(product: ProductName, places: readonly string[], launch: Launch) {
+    const { program = PROGRAM, node: execPath = process.execPath } = launch
     this.#fork = instance => {
       const args = [product, places[instance % places.length]!, `${instance}`]
-      return owned(fork(program, args, { ...OWN_GROUP, execArgv: [], serialization: 'advanced' }))
+      return owned(fork(program, args, { ...OWN_GROUP, execPath, execArgv: [], serialization: 'advanced' }))
     }
   }
 
   /**
    * Resolves when all instances serve, and with vivarium also vote.
    * @param places one for each instance, or one for all
-   * @param program instance.js of another build
    */
-  static async start(product: ProductName, places: readonly string[], program = PROGRAM): Promise<Service> {
-    const service = new Service(product, places, program)
+  static async start(product: ProductName, places: readonly string[], launch: Launch = {}): Promise<Service> {
+    const service = new Service(product, places, launch)
     for (let index = 0; index < INSTANCES; index++) await service.#start(index)
     const isComplete = ({ voters } = { voters: INSTANCES }) => voters === INSTANCES || undefined
     await eventually(() => service.ask(0, 'ensemble').then(isComplete))

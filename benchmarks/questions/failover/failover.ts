@@ -31,7 +31,6 @@ export const failover: Question = {
       ...(await measure('failover-frozen', 'frozen leader', what => runTrials(contest, what, freeze))),
     ]
     for (const [who, ensemble] of contest.speakers) {
-      if (who === 'LTS') continue
       contest.options.progress(`writes around a kill · ${who}`)
       const timeline = await contest.options.elections.caused(who, ensemble, () => timelineOf(contest, ensemble))
       const at = figures.findIndex(figure => figure.id === 'failover-killed' && figure.who === who)
@@ -65,7 +64,7 @@ async function cutTrials(
   progress('starting ensembles in network namespaces')
   // The program cannot remove its data when it is killed.
   const folder = await temporaryFolder()
-  const job: CutJob = { ...options, node: undefined, what }
+  const job: CutJob = { ...options, what }
   const child = fork(CUT_PROGRAM, [JSON.stringify(job)], {
     ...OWN_GROUP,
     execPath: 'unshare',

@@ -31,8 +31,6 @@ export async function runTrials(contest: Contest, what: string, fault: Fault): P
   const { own, others } = contest.options.full ? TRIALS.full : TRIALS.usual
   const turns = new Map<Contestant, () => Promise<Trial[]>>()
   for (const [who, ensemble] of contest.ensembles) {
-    // A failover waits for timeouts and processes, whatever the version of Node.js.
-    if (who === 'LTS') continue
     turns.set(who, async () => {
       const trials: Trial[] = []
       while (trials.length < (who === 'vivarium' ? own : others)) {

@@ -49,7 +49,6 @@ describe('arguments of the benchmarks', () => {
   it('name an unknown option, and a folder without the program', () => {
     expect(refusal('--round', '3')).to.equal("Unknown option '--round'")
     expect(refusal('--former', '/nowhere')).to.include('--former /nowhere: there is no ')
-    expect(refusal('--node', '/nowhere')).to.equal('--node /nowhere: there is no such file')
     expect(refusal('--etcd', '/nowhere')).to.equal('--etcd /nowhere: there is no /nowhere/etcd')
   })
 })

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import type { Figure } from '../../../benchmarks/question.js'
 import { rowsOf } from '../../../benchmarks/report/comparisons.js'
@@ -17,7 +18,7 @@ describe('a ratio of the benchmarks', () => {
   })
 
   it('is to the better peer, which is the lower one where less is better', () => {
-    const figures = [figure('vivarium', [10]), figure('LTS', [1]), figure('ZooKeeper', [40]), figure('etcd', [20])]
+    const figures = [figure('vivarium', [10]), figure('start', [1]), figure('ZooKeeper', [40]), figure('etcd', [20])]
     expect(ratioOf(...figures)!.value).to.equal(0.25)
     expect(ratioOf(...figures.map(each => ({ ...each, ...LESS })))!.value).to.equal(0.5)
   })
@@ -105,6 +106,43 @@ describe('a page with places for figures', () => {
     const before = filledPage(page, [report])
     const after = filledPage(filledPage(before, [later(1)], true), [later(2)], true)
     expect(after).to.equal(before.replace('|\n\n', '|\n| new (/s) | – | 2 | – |\n\n'))
+  })
+
+  describe('and tables of several runs', () => {
+    const on = (node: string, release: string, { figures, ...rest }: Report): Report => {
+      return { ...rest, figures: figures.map(each => ({ ...each, node, release })) }
+    }
+    const reads = '<!-- figures: reads -->\n<!-- end -->\n'
+    const summary = '<!-- summary: set get -->\n<!-- end -->\n'
+    const before = filledPage(page + reads + summary, [on('20.1.0', '0.9.0', report)])
+    const versionsIn = (filled: string) => filled.match(/^vivarium .*/gm)
+    const [OLD, NEW] = ['vivarium 0.9.0, Node.js 20.1.0', 'vivarium 0.10.0, Node.js 24.1.0']
+    const writes = reportOf(figure('vivarium', [7], { question: 'writes' }))
+
+    it('names the release and the Node.js of each', () => {
+      expect(versionsIn(filledPage(before, [on('24.1.0', '0.10.0', writes)], true))).to.eql([NEW, OLD, OLD])
+    })
+
+    it('adds rows only to a table of the same versions', () => {
+      const rows = { ...writes, rows: ['set'] }
+      expect(filledPage(before, [on('24.1.0', '0.9.0', rows)], true)).to.equal(before)
+      const joined = filledPage(before, [on('20.1.0', '0.9.0', rows)], true)
+      expect(joined).to.include('| set of 100 bytes (/s) | 7 |')
+      expect(versionsIn(joined)).to.eql([OLD, OLD, OLD])
+    })
+
+    it('replaces a summary of other versions once all its rows are measured', () => {
+      const rows = on('24.1.0', '0.10.0', { ...report, rows: ['set', 'get'] })
+      expect(versionsIn(filledPage(before, [rows], true))).to.eql([OLD, OLD, NEW])
+    })
+  })
+
+  it('has seven rows in the README, whose run the benchmarks name', () => {
+    const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
+    const [, names, table] = /^<!-- summary: (.*) -->$([\s\S]*?)^<!-- end -->/m.exec(read('README.md'))!
+    expect(names!.split(' ')).to.have.length(7)
+    expect(table!.match(/^\| \w/gm)).to.have.length(7)
+    expect(read('benchmarks/README.md')).to.include(`<!-- run: ${names} -->`)
   })
 
   it('keeps a program that the tests of the manual run', () => {
