@@ -41,7 +41,9 @@ export async function compare(
   }
   const contestOptions = { ...options, progress: say, elections, lineUp }
   const figures: Figure[] = []
-  const command = process.argv.length > 2 ? `npm run bench -- ${process.argv.slice(2).join(' ')}` : 'npm run bench'
+  // The command is published, and the folder of its report is no part of the method.
+  const given = process.argv.slice(2).filter((each, at, all) => !each.startsWith('--out') && all[at - 1] !== '--out')
+  const command = given.length > 0 ? `npm run bench -- ${given.join(' ')}` : 'npm run bench'
   const [machine, at] = [hardware(), new Date().toISOString()]
   const versions = { release: RELEASE, node: process.versions.node }
   const ask = async (question: string, contest: Contest | undefined, work: () => Promise<readonly Figure[]>) => {

@@ -90,8 +90,8 @@ async function measure(which: string, programs: string, directory: string, gener
       await elections.repeating(name, new Map([[`vivarium (${which})`, ensemble]]), () => costOf(job, generator)),
     )
   await ensemble.stop()
-  const program = join(programs, 'questions/everyday/instance.js')
-  await using service = await Service.start('in-memory', [directory], { program })
+  const instance = join(programs, 'questions/everyday/instance.js')
+  await using service = await Service.start('in-memory', [directory], { program: instance })
   const bare = bareMiB()
   const largest = (field: 'now' | 'peak') => Math.max(...service.pids.map(pid => residentMiB(pid)[field])) - bare
   const atRest = largest('now')

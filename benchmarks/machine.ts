@@ -52,8 +52,8 @@ export function residentMiB(pid: number): { readonly now: number; readonly peak:
 }
 
 /** The resident memory of Node.js without a program. */
-export function bareMiB(): number {
-  return Number(execFileSync(process.execPath, ['-p', 'String(process.memoryUsage.rss())'])) / MIB
+export function bareMiB(node = process.execPath): number {
+  return Number(execFileSync(node, ['-p', 'String(process.memoryUsage.rss())'])) / MIB
 }
 
 /** Whether SIGSTOP has reached every thread of the process. */

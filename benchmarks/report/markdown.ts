@@ -79,11 +79,17 @@ const CONTENTS = {
     ),
   sizes: sizesTable,
   summary: summaryTable,
-  run: (_: readonly Figure[], reports: readonly Report[]) =>
-    reports.flatMap(({ command, at, machine, programs, absent, elections }) => [
-      `- One run of \`${command}\` on ${at.slice(0, 10)}`,
-      ...[machine, programs.join(', '), ...absent, ...elections].flatMap(line => wrapped(line.split(', '))),
-    ]),
+  run: (_: readonly Figure[], reports: readonly Report[]) => runsOf(reports),
+}
+
+/** What several runs share is said once. */
+function runsOf(reports: readonly Report[]): string[] {
+  const all = (key: 'machine' | 'programs' | 'absent' | 'elections') => [...new Set(reports.flatMap(each => each[key]))]
+  const facts = [...all('machine'), all('programs').join(', '), ...all('absent'), ...all('elections')]
+  return [
+    ...reports.map(({ command, at }) => `- One run of \`${command}\` on ${at.slice(0, 10)}`),
+    ...facts.filter(line => line !== '').flatMap(line => wrapped(line.split(', '))),
+  ]
 }
 
 /** One item of a list, wrapped between its parts. */

@@ -1,16 +1,20 @@
 /** Question: what does the version of Node.js change? Both run in turns, whichever version runs the harness. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { vivariumProgram } from '../../ensembles/vivarium.js'
+import { bareMiB, residentMiB } from '../../machine.js'
 import { NODES, nodeBinary } from '../../peers/installed.js'
 import { removeFolder, temporaryFolder } from '../../processes.js'
 import type { Figure, FreshQuestion } from '../../question.js'
 import { measure } from './everyday.js'
 import { measurements } from './measurements.js'
+import { REST_MS } from './resident.js'
 import { Service } from './service.js'
 
 type Name = keyof typeof NODES
 
+const TABLE = 'node-versions'
 const NAMES = Object.keys(NODES) as Name[]
 const ROWS = ['lock-rate-cold', 'lock-rate', 'lock-new', 'setting', 'queue-rate']
 
@@ -28,13 +32,21 @@ export const nodeVersions: FreshQuestion = {
     try {
       for (const name of NAMES)
         services.set(name, await Service.start('in-memory', [join(folder, name)], { node: nodeBinary(name) }))
-      const figures: Figure[] = []
+      await pause(REST_MS)
+      const figures = [...services].map(([name, service]) => memoryAtRest(name, service))
       for (const each of measurements.filter(({ rows }) => ROWS.includes(rows[0]![0])))
-        figures.push(...(await measure('node-versions', each, services, options)))
+        figures.push(...(await measure(TABLE, each, services, options)))
       return figures.map(figure => ({ ...figure, node: NODES[figure.who as Name] }))
     } finally {
       for (const service of services.values()) await service[Symbol.asyncDispose]()
       await removeFolder(folder)
     }
   },
+}
+
+/** As in `rss`: the largest instance, beyond an empty process of the same version. */
+function memoryAtRest(who: Name, { pids }: Service): Figure {
+  const mib = Math.max(...pids.map(pid => residentMiB(pid).now)) - bareMiB(nodeBinary(who))
+  const what = 'memory of one instance, at rest'
+  return { id: `${TABLE}-rest`, table: TABLE, what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
 }

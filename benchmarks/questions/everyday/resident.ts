@@ -6,7 +6,7 @@ import { type ServiceName, withServices } from './everyday.js'
 import type { Service } from './service.js'
 
 /** V8 collects once some 8 s after a start. */
-const REST_MS = 15_000
+export const REST_MS = 15_000
 /** 150 s, so the empty parents of locks have come and gone twice. */
 const LOAD = { steps: 1500, stepMs: 100 }
 

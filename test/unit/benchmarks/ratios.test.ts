@@ -170,9 +170,20 @@ describe('a page with places for figures', () => {
   })
 
   it('wraps the programs of a run within 120 columns', () => {
-    const programs = Array<string>(10).fill('etcd 3.4.23')
+    const programs = Array.from({ length: 10 }, (_, n) => `etcd 3.4.2${n}`)
     expect(filledPage('<!-- run: writes -->\n<!-- end -->', [{ ...report, programs }])).to.include(
-      `\n-${' etcd 3.4.23,'.repeat(9)}\n  etcd 3.4.23\n`,
+      `\n- ${programs.slice(0, 9).join(', ')},\n  etcd 3.4.29\n`,
+    )
+  })
+
+  it('names the machine and a program of several runs once', () => {
+    const run = (id: string, ...programs: string[]) => ({
+      ...reportOf(figure('etcd', [1], { id })),
+      command: id,
+      programs,
+    })
+    expect(filledPage('<!-- run: a b -->\n<!-- end -->', [run('a', 'etcd'), run('b', 'etcd', 'Redis')])).to.include(
+      '- One run of `a` on 2026-01-01\n- One run of `b` on 2026-01-01\n- 2 cores\n- etcd, Redis\n',
     )
   })
 
