@@ -15,14 +15,13 @@ import type { Znode } from '../model/tree/znode.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { SessionTable } from './session/session-table.js'
 import { DataTree } from './tree/data-tree.js'
-import { type SharedChanges, SharedZnodes } from './tree/shared-znodes.js'
+import type { SharedChanges } from './tree/shared-znodes.js'
 
 export class Replica {
   readonly tree: DataTree
   readonly sessions: SessionTable
   #zxid: Zxid
   #time: number
-  #sharesZnodes = false
 
   constructor(tree: DataTree, sessions: SessionTable, zxid: Zxid, time: number) {
     this.tree = tree
@@ -41,9 +40,7 @@ export class Replica {
    * result with `hasDigest`.
    */
   static from(image: ReplicaImage): Replica {
-    const replica = new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
-    replica.#sharesZnodes = image.nodes instanceof SharedZnodes
-    return replica
+    return new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
   }
 
   /** The last txn applied. */
@@ -86,7 +83,7 @@ export class Replica {
       digest: this.digest,
       nodes: this.tree.captureDirty(),
       sessions: this.sessions.captureDirty(),
-      ...(this.#sharesZnodes && { frozen: this.tree.freeze() }),
+      ...(this.tree.isShared && { frozen: this.tree.freeze() }),
     }
   }
 

@@ -20,6 +20,7 @@ import type { ReadonlyPathSet } from '../table/path-set.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'
 import { Quotas } from './quotas.js'
+import { SharedZnodes } from './shared-znodes.js'
 import { isSystemPath, SYSTEM_PATHS, sizeOfData, stored, systemZnode, withChild } from './stored-znode.js'
 import { type Ephemerals, IndexedZnodes, type TreeContents } from './tree-contents.js'
 
@@ -36,11 +37,14 @@ export class DataTree {
   readonly #nodes: ZnodeTable
   readonly ephemerals: Ephemerals
   readonly quotas = new Quotas(this)
+  /** The storage takes the frozen table as its checkpoint, and reads only the changes of system znodes. */
+  readonly isShared: boolean
   #dirty = new Map<string, Znode | undefined>()
   #listeners: readonly ChangeListener[] = []
 
   /** @param nodes of an image, in any order; system znodes it lacks are added. Nothing is dirty afterwards. */
   constructor(nodes: ImageNodes = []) {
+    this.isShared = nodes instanceof SharedZnodes
     this.#contents = IndexedZnodes.contentsOf(nodes)
     this.#nodes = this.#contents.znodes
     this.ephemerals = this.#contents.ephemerals
@@ -234,7 +238,7 @@ export class DataTree {
     return this.#contents.digest.system.value
   }
 
-  /** What changed since the last call; undefined = deleted. The caller owns the map. */
+  /** What changed since the last call; undefined = deleted. See `isShared`. The caller owns the map. */
   captureDirty(): Map<string, Znode | undefined> {
     const captured = this.#dirty
     this.#dirty = new Map()
@@ -249,7 +253,7 @@ export class DataTree {
   }
 
   #markDirty(path: string, znode: Znode | undefined, isCreated = false): void {
-    this.#dirty.set(path, znode)
+    if (!this.isShared || isSystemPath(path)) this.#dirty.set(path, znode)
     for (const listener of this.#listeners) listener(path, isCreated)
   }
 }

@@ -17,6 +17,6 @@ export class SharedZnodes extends IndexedZnodes {
 }
 
 export interface SharedChanges extends ReplicaChanges {
-  /** All znodes after these changes. */
+  /** All znodes after these changes. With it, `nodes` has only the system znodes. */
   readonly frozen?: FrozenZnodes | undefined
 }

@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { Replica } from '../../../lib/core/replica.js'
+import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { prepareTree, RestoredZnodes, withoutEphemerals } from '../../../lib/host/backup/restored-tree.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'
 import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
@@ -19,6 +20,8 @@ describe('the znodes of a peer in memory', () => {
     const random = new SeededRandom(1, 'writes')
     const sum = new Map<string, Znode>()
     const snapshots: [AsyncIterable<Uint8Array>, Buffer][] = []
+    // It shares no table, so it reports every change.
+    const unshared = new DataTree()
     let replica = Replica.from((await storage.open()).image)
     for (let round = 0; round < 6; round++) {
       const { tree } = replica
@@ -26,14 +29,18 @@ describe('the znodes of a peer in memory', () => {
       for (let count = 0; count < 2000; count++) {
         const path = `/${random.pick(['a', 'a-', 'é', '中'])}${random.below(1000)}`
         const data = random.pick([null, Buffer.alloc(20, count), Buffer.alloc(600, count)])
-        if (!tree.has(path)) tree.create(path, made(data), count, ZERO, 0)
-        else if (random.withProbability(0.3)) tree.delete(path, ZERO)
-        else tree.setData(path, data, count, ZERO, 0)
+        const deletes = random.withProbability(0.3)
+        for (const each of [tree, unshared]) {
+          if (!each.has(path)) each.create(path, made(data), count, ZERO, 0)
+          else if (deletes) each.delete(path, ZERO)
+          else each.setData(path, data, count, ZERO, 0)
+        }
       }
       const changes = replica.captureChanges()
       expect(changes.frozen, 'one tree').not.to.equal(undefined)
+      expect([...changes.nodes.keys()], 'no second list of the changes').to.deep.equal(['/'])
       await storage.checkpoint(changes)
-      for (const [path, znode] of changes.nodes) znode === undefined ? sum.delete(path) : sum.set(path, znode)
+      for (const [path, znode] of unshared.captureDirty()) znode === undefined ? sum.delete(path) : sum.set(path, znode)
       snapshots.push([(await storage.readSnapshot()).chunks, await buffer(chunksOf([...sum], []))])
       if (round !== 3) continue
       await storage.close()
