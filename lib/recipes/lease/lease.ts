@@ -89,6 +89,7 @@ export class Lease implements AsyncDisposable {
   #watch: Subscription | undefined
   #cancel: () => void
   #released: Promise<void> | undefined
+  #signalReads = 0
   #hasEnded = false
   #whyEnded: ZooKeeperError | undefined
 
@@ -113,7 +114,7 @@ export class Lease implements AsyncDisposable {
     this.lost = new Promise(resolve => {
       this.#ended = resolve
     })
-    Object.defineProperty(this, READ_SIGNAL, { value: () => this.#ownController().signal, configurable: true })
+    Object.defineProperty(this, READ_SIGNAL, { value: () => this.#readSignal(), configurable: true })
     Object.defineProperty(this, 'signal', Lease.#signalProperty)
     this.#forgetEnd = session.onEnd(error => this.#lose('session', error))
     this.#forgetStalls = internalsOf(zk).clock.onStall?.(() => this.#checkDeadline())
@@ -164,6 +165,16 @@ export class Lease implements AsyncDisposable {
     return this.#hasEnded ? this.#reason() : undefined
   }
 
+  /** @internal How often `signal` has been read. */
+  get signalReads(): number {
+    return this.#signalReads
+  }
+
+  /** @internal As `signal`, but it does not count as a read. */
+  get ownSignal(): AbortSignal {
+    return this.#ownController().signal
+  }
+
   /** @internal Makes the caller's signal abort `signal`. The grant stays. Returns a function that stops listening. */
   abortWith(signal: AbortSignal | undefined): () => void {
     if (signal === undefined) return () => undefined
@@ -206,6 +217,11 @@ export class Lease implements AsyncDisposable {
   #reason(): ZooKeeperError {
     this.#whyEnded ??= withoutStack(() => new ZooKeeperError('ABORTED', `${this.path}: released by its holder`))
     return this.#whyEnded
+  }
+
+  #readSignal(): AbortSignal {
+    this.#signalReads++
+    return this.ownSignal
   }
 
   #ownController(): AbortController {

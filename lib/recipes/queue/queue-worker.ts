@@ -12,7 +12,6 @@ import { hasCode } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
-import type { Lease } from '../lease/lease.js'
 import { PerPath } from '../lease/per-path.js'
 import { checkNames } from '../lease/recipe-options.js'
 import { withRunTimeout } from '../lease/run-timeout.js'
@@ -159,8 +158,7 @@ function watchStops<T>({ internals, signal, stops }: Worker<T>): () => void {
 async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void> {
   const { internals, site, handler, signal, runTimeoutMs, stops } = worker
   const { lease } = item
-  const { signal: ended } = lease
-  const hasReadSignal = noteReadsOfSignal(lease)
+  const readsBefore = lease.signalReads
   const hadUncaughtError = noteUncaughtErrors()
   const noteStop = () => item.noteStop(!hadUncaughtError())
   stops.add(noteStop)
@@ -171,7 +169,7 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
     try {
       await handler.call(item)
     } catch (error) {
-      if (!isInterruption(error, ended)) handler.failed(error, fields)
+      if (!isInterruption(error, lease.ownSignal)) handler.failed(error, fields)
       throw error
     }
   }
@@ -186,19 +184,7 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
   stops.delete(noteStop)
   // The handler may have ended the item itself.
   if (lease.whyEnded !== undefined) return
-  if (signal?.aborted && hasReadSignal()) await lease.release()
+  // A handler that returns after an abort does not say whether it has finished. One without the signal must have.
+  if (signal?.aborted && lease.signalReads > readsBefore) await lease.release()
   else await (failure ? item.retry({ delay: item.retryDelay, ...failure }) : item.done())
-}
-
-/** A handler that returns after an abort does not say whether it has finished. One without the signal must have. */
-function noteReadsOfSignal(lease: Lease): () => boolean {
-  const { signal } = lease
-  let isRead = false
-  Object.defineProperty(lease, 'signal', {
-    get: () => {
-      isRead = true
-      return signal
-    },
-  })
-  return () => isRead
 }
