@@ -13,6 +13,7 @@ import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
 import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { parentOf } from '../../model/tree/path.js'
 import { isTicketPath } from '../../model/tree/ticket-paths.js'
 import type { Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
@@ -123,9 +124,10 @@ export class Watches implements SessionListener {
     if (watch !== undefined) for (const observer of [...watch.observers]) observer.event(event)
     if (event.type === 'childrenChanged' || this.#watches.persistentRecursive.size === 0 || isTicketPath(event.path))
       return
-    for (const path of selfAndAncestors(event.path)) {
+    for (let { path } = event; ; path = parentOf(path)) {
       const recursive = this.#watches.persistentRecursive.get(path)
       if (recursive !== undefined) for (const observer of [...recursive.observers]) observer.event(event)
+      if (path === '/') return
     }
   }
 
@@ -207,13 +209,4 @@ export class Watches implements SessionListener {
       for (const observer of [...watch.observers]) observer.resumed()
     })
   }
-}
-
-function* selfAndAncestors(path: string): Generator<string> {
-  let current = path
-  while (current !== '/') {
-    yield current
-    current = current.slice(0, Math.max(1, current.lastIndexOf('/')))
-  }
-  yield '/'
 }
