@@ -71,6 +71,12 @@ describe("the caller's signal", () => {
       expect(await afterAbort(() => pause(1000))).to.equal(undefined)
     })
 
+    it('delays the item of a handler that ignores it and fails', async () => {
+      const failing = () => pause(1000).then(() => Promise.reject(new Error('no such customer')))
+      await refused(afterAbort(failing), 'OPERATION_TIMEOUT')
+      expect(await zk.getChildren('/q/delayed')).to.have.length(1)
+    })
+
     it('returns at once the item of a handler that stops early', async () => {
       expect(await afterAbort(({ lease }) => aborted(AbortSignal.any([lease.signal])))).to.equal(2)
     })
