@@ -29,7 +29,7 @@ export interface Networks {
 export interface MovableAddress {
   readonly current: string
   isHeld(): boolean
-  /** The best of the addresses that the machine has got since the last choice. */
+  /** An address that the machine has got since the last choice, in the same subnet or on the same interface. */
   next(): string | undefined
   /** Takes the next address if the current one is gone. False if the machine has neither. */
   renew(): boolean
@@ -71,16 +71,17 @@ export function movableAddress(
   if (isGiven || isLoopback(first) || (listened !== undefined && !isWildcard(listened))) return undefined
   // The list fails while the process has no free descriptor, which says nothing about the address.
   const list = () => attempt(networks.ownAddresses)
-  let [current, known] = [first, outerAddresses(list() ?? [])]
+  let [current, known] = [first, list() ?? []]
   const isHeld = () => list()?.some(({ address }) => address === current) ?? true
-  // An address that the member has passed over belongs to another network.
+  // An address that the member has passed over belongs to another network. So may one that a VPN or a bridge has added.
   const next = () => {
+    const former = known.find(({ address }) => address === current)
+    const isNew = ({ address }: OwnAddress) => !known.some(each => each.address === address)
     const gained = (list() ?? []).filter(
-      each => !each.isLoopback && isIP(each.address) === isIP(current) && !known.includes(each.address),
+      each => !each.isLoopback && isIP(each.address) === isIP(current) && isNew(each),
     )
-    return named === undefined
-      ? likeliestAddress(gained, [current], networks.defaultRoutes())
-      : addressIn(named, gained)
+    if (named !== undefined) return addressIn(named, gained)
+    return former && (addressIn(former.cidr, gained) ?? addressIn(former.name, gained))
   }
   return {
     get current() {
@@ -91,7 +92,7 @@ export function movableAddress(
     renew() {
       if (isHeld()) return true
       const address = next()
-      if (address !== undefined) [current, known] = [address, outerAddresses(list() ?? [])]
+      if (address !== undefined) [current, known] = [address, list() ?? []]
       return address !== undefined
     },
   }

@@ -16,7 +16,7 @@ import { resolvePeerOptions } from '../host/options/peer-options.js'
 import type { StoreOptions } from '../host/options/store-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { recentStatus } from '../host/status/peer-inspection.js'
-import { ZooKeeperError } from '../model/errors.js'
+import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
@@ -253,7 +253,11 @@ class OwnPeer implements Backend {
     const watch = new AddressWatch({ peer, address: movable, hasStore, clock, logger: guarded, signal: untilEnd })
     amendHealth(health => watch.addTo(health))
     void watch.untilMovable().then(() => {
-      if (!untilEnd.aborted) replace('this member joins again at its new address', () => watch.untilStored())
+      if (!untilEnd.aborted)
+        replace(
+          `this member joins again at its new address${hasStore ? ', once the store has its last writes' : ''}`,
+          () => watch.untilStored(),
+        )
     })
   }
 
@@ -264,30 +268,43 @@ class OwnPeer implements Backend {
 
   /** Ends the session and its leases synchronously. Resolves with the next peer. */
   async #replace(former: OpenedPeer, why: string, mayClose?: () => Promise<void>): Promise<OpenedPeer> {
-    const { pm2, movable, guarded, signal } = this.#dependencies
+    const { pm2, guarded, signal } = this.#dependencies
     const afterMs = backOff(this.#reopenings++, REOPEN_MS, REOPEN_MS_MAX)
     guarded.warn('this instance needs no restart: its session has expired, and it joins with a new peer', { afterMs })
     this.peer = undefined
     this.#channel.waitsFor = blockingCause('joining', why)
     this.#formerSession = this.client.session.id
     this.#channel.reset()
-    if (mayClose !== undefined) await Promise.allSettled([this.#scripts?.then(port => port.close())]).then(mayClose)
+    const scriptsClosed = Promise.allSettled([this.#scripts?.then(port => port.close())])
+    if (mayClose !== undefined) await scriptsClosed.then(mayClose)
     // The peer logs what it cannot release, and the next one fails if it needs that.
-    await Promise.allSettled([former.close(), this.#keepingQuorum, this.#scripts?.then(port => port.close())])
+    await Promise.allSettled([former.close(), this.#keepingQuorum, scriptsClosed])
     this.#scripts = undefined
     await pause(this.#channel.clock, afterMs, signal)
-    // A peer that cannot listen would end the client.
-    while (!signal.aborted && movable?.renew() === false) {
-      this.#channel.waitsFor = lostAddress(movable.current, true)
-      await pause(this.#channel.clock, ADDRESS_LOOK_MS, signal)
-    }
-    signal.throwIfAborted()
     const open = () =>
       this.#openNext(cause => {
         this.#channel.waitsFor = cause
       })
     // `keepQuorum` of another instance may have taken the directory meanwhile.
-    return pm2 ? takeOver(open, pm2.takeoverMs, signal, { waiting() {}, formerRuns: async () => false }) : open()
+    return this.#openAtHeldAddress(() =>
+      pm2 ? takeOver(open, pm2.takeoverMs, signal, { waiting() {}, formerRuns: async () => false }) : open(),
+    )
+  }
+
+  /** A peer that cannot listen would end the client. A new IPv6 address is listed before it can be bound. */
+  async #openAtHeldAddress(open: () => Promise<OpenedPeer>): Promise<OpenedPeer> {
+    const { movable, signal } = this.#dependencies
+    const former = movable?.current
+    for (; ; await pause(this.#channel.clock, ADDRESS_LOOK_MS, signal)) {
+      signal.throwIfAborted()
+      if (movable === undefined) return open()
+      try {
+        if (movable.renew()) return await open()
+      } catch (error) {
+        if (!hasCode(error, 'TRANSPORT_FAILED') || (movable.current === former && movable.isHeld())) throw error
+      }
+      this.#channel.waitsFor = lostAddress(former!, true)
+    }
   }
 }
 

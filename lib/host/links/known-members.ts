@@ -60,7 +60,8 @@ export class KnownMembers {
   constructor(dependencies: KnownMembersDependencies) {
     this.#dependencies = dependencies
     const { committed, metadata, logged = dependencies.options.config } = dependencies.members
-    this.oldCopy = new OldCopyCheck(dependencies.options.id, () => this.#status)
+    const { id, protocol } = dependencies.options
+    this.oldCopy = new OldCopyCheck(id, protocol.firstEpoch === 'clock', () => this.#status)
     this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, metadata)
     this.#seen = new Map(metadata?.seen.map(each => [each.peer, each]))
     this.#given = new Map(dependencies.options.config.members.map(({ id, address }) => [id, address]))

@@ -6,6 +6,7 @@
  *   with another voter, which it has not logged, proves that its log has lost entries.
  * - A restore, a recovery and a takeover begin an ensemble with another bootstrap id, so their lists prove nothing.
  * - Neither does a list from an epoch after that in which the only voter serves. A clone may have begun that epoch.
+ *   That needs epochs from the clock, by which an old copy that has just started has the latest one.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
@@ -25,12 +26,14 @@ export function describeOldCopy(peer: PeerId): string {
 export class OldCopyCheck {
   isProven = false
   readonly #self: PeerId
+  readonly #hasClockEpochs: boolean
   readonly #status: () => Pick<PeerStatus, 'serving' | 'epoch' | 'list'>
   /** Undefined once this peer has logged another voter. */
   #watched: { readonly list: DynamicConfig; readonly stop: () => void } | undefined
 
-  constructor(self: PeerId, status: () => Pick<PeerStatus, 'serving' | 'epoch' | 'list'>) {
+  constructor(self: PeerId, hasClockEpochs: boolean, status: () => Pick<PeerStatus, 'serving' | 'epoch' | 'list'>) {
     this.#self = self
+    this.#hasClockEpochs = hasClockEpochs
     this.#status = status
   }
 
@@ -47,7 +50,7 @@ export class OldCopyCheck {
   /** Whether the list comes from a clone of the directory of the only voter, which still serves. */
   isOfClone({ version }: DynamicConfig): boolean {
     const { serving, epoch, list } = this.#status()
-    return serving && version.epoch > epoch && votersIn(list).size === 1
+    return this.#hasClockEpochs && serving && version.epoch > epoch && votersIn(list).size === 1
   }
 
   /** Takes a committed list of another peer. Returns true if this peer stops. */

@@ -111,7 +111,7 @@ export class AddressWatch {
       await (hasStore ? durable(zk, read, limits) : read()).finally(() => zk.close({ timeout: SESSION_CLOSE_MS }))
       return true
     } catch {
-      // `health()` reports a missing leader or store, and the caller tries again.
+      // The peer logs a missing leader or store, and the caller tries again.
       return false
     }
   }

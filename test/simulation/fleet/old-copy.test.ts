@@ -33,16 +33,24 @@ async function snapshotOf(machine: VirtualPeer, target = machine): Promise<() =>
 }
 
 class Grown extends Piloted {
-  constructor() {
-    super(4, number => ({ bootstrap: number === 1 ? 'single' : undefined, autopilot: { promoteAfterMs: 500 } }))
+  constructor(options: Partial<PeerOptions> = {}) {
+    super(4, number => ({
+      ...options,
+      bootstrap: number === 1 ? 'single' : undefined,
+      autopilot: { promoteAfterMs: 500 },
+    }))
   }
 
   /** Machine 1 begins alone, and stops when three vote. Its volume then goes back to when only `early` had joined. */
-  async goBack(how: 'close' | 'leave' = 'close', ...early: readonly number[]): Promise<this> {
+  async goBack(how: 'close' | 'leave' = 'close', early: readonly number[] = [], restarts = 0): Promise<this> {
     await this.join(1, ...early)
     await this.pass(3000)
     this.crash(1)
     const putBack = await snapshotOf(this.machine(1))
+    for (let count = 0; count < restarts; count++) {
+      await this.join(1)
+      this.crash(1)
+    }
     await this.grow()
     await this.settled(this.machine(1).opened![how]())
     this.crash(1)
@@ -80,6 +88,18 @@ describe('a member with a copy of its volume from when it was the only voter', f
     fleet.machine(1).disk.wipe()
     await fleet.join(1)
     expect(fleet.machine(1).opened!.view.children('/')).to.include('later')
+  })
+
+  it('stops without epochs from the clock, although the others have a later epoch than its own', async () => {
+    const fleet = new Grown({ epochFromClock: false })
+    await fleet.goBack('close', [], 3)
+    fleet.isolate(1)
+    const old = await fleet.open()
+    await fleet.pass(3000)
+    expect([old.status.serving, old.status.epoch < fleet.machine(2).opened!.status.epoch]).to.deep.equal([true, true])
+    fleet.world.network.heal()
+    await fleet.until('it stops', () => old.status.error !== undefined)
+    expect(old.status.error!.code).to.equal('HISTORY_CONFLICT')
   })
 
   for (const how of ['close', 'leave'] as const)
@@ -125,7 +145,7 @@ describe('a member that must not be stopped as an old copy', function () {
   this.timeout(120_000)
 
   it('catches up from a copy in which three vote', async () => {
-    const fleet = await new Grown().goBack('close', 2, 3)
+    const fleet = await new Grown().goBack('close', [2, 3])
     await fleet.join(4)
     await fleet.join(1)
     expect(fleet.machine(1).opened!.view.children('/')).to.include('later')

@@ -121,7 +121,11 @@ describe('the address that a member has chosen', () => {
       '10.0.1.9',
       true,
     ])
-    expect(movable(['eth2 192.168.0.3/24'])!.next()).to.equal('192.168.0.3')
+    expect(movable(['eth0 192.168.0.3/24'])!.next()).to.equal('192.168.0.3')
+  })
+
+  it('does not give way to one of another interface and subnet, as of a bridge or a VPN', () => {
+    expect(movable(['docker0 172.17.0.1/16', 'tun0 10.8.0.2/24'])!.next()).to.equal(undefined)
   })
 
   it('stays while the machine has it, or cannot list its addresses', () => {

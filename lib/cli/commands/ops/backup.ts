@@ -45,7 +45,8 @@ export const verify = command({
 export const restore = command({
   name: 'restore',
   summary: 'bootstraps a new ensemble from a backup',
-  details: `It makes the data directory of one member, which may be waiting to join. Start the others empty.
+  details: `It makes the data directory of one member, which may be waiting to join.
+Move the data of the others aside, and start them empty.
 Sessions, ephemeral znodes and the member list are left out. FILE may be - for standard input.
 ${KEY_SOURCES}`,
   seeAlso: 'A running ensemble takes a backup by: vivarium import FILE --server LIST',

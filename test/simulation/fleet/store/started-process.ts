@@ -1,6 +1,7 @@
 /** One process that runs the real `start()`. Only its clock, signals, network, store adapter and exit are simulated. */
 import { EventEmitter } from 'node:events'
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
+import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Logger } from '../../../../lib/platform/logger.js'
 import { attachBusNetwork } from '../../../../lib/platform/transport/bus-network.js'
 import type { BackendDependencies, OpenPeer } from '../../../../lib/start/backend.js'
@@ -62,6 +63,7 @@ export class StartedProcess {
     const openPeer: OpenPeer = (given, waiting, thread) => {
       // A story may kill a process before its first event. Its microtasks still run.
       if (!process.alive) return new Promise(() => undefined)
+      if (this.address.isTentative) return Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'EADDRNOTAVAIL'))
       thread?.byDefault?.started()
       const { store, machine } = this.#dependencies
       const lock = 'store' in this.#dependencies.options ? undefined : store.lock(machine, process)

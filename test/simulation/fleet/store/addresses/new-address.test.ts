@@ -66,6 +66,19 @@ describe('a member of start() that has lost its address', function () {
     await haveMoved(fleet, [moved])
   })
 
+  story('waits until it can listen at its new address', async fleet => {
+    await fleet.begin(3)
+    const moved = fleet.followers[0]!
+    const { address } = moved.running!
+    Object.assign(address, { isGone: true, isTentative: true })
+    renumber(fleet, [moved])
+    await fleet.until('A6', () => address.isGone && 'it stays', 40_000)
+    await fleet.pass(5000)
+    expect([moved.zk!.signal.aborted, isAlive(moved), moved.zk!.peer]).to.deep.equal([false, true, undefined])
+    address.isTentative = false
+    await haveMoved(fleet, [moved])
+  })
+
   story('keeps the only copy of its last writes while the store fails', async fleet => {
     const both = await fleet.begin(2)
     lose(fleet, both)

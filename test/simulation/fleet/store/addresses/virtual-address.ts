@@ -5,6 +5,8 @@ import type { VirtualPeer } from '../../../../../lib/testing/virtual/virtual-pee
 /** The address that a process has chosen. A story takes it away, and gives the machine another. */
 export class VirtualAddress implements MovableAddress {
   isGone = false
+  /** It is listed, and cannot be bound yet. */
+  isTentative = false
   gained: PeerId | undefined
   readonly #machine: VirtualPeer
 
