@@ -2,11 +2,32 @@
 import { execSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 process.chdir(fileURLToPath(new URL('.', import.meta.url)))
-for (const name of readdirSync('.')) if (/^vivarium-.*\.tgz$/.test(name)) rmSync(name)
-execSync('npm pack --loglevel=error --pack-destination examples/deploy', { cwd: '../..', stdio: 'inherit' })
+const packed = () => readdirSync('.').filter(name => /^vivarium-.*\.tgz$/.test(name))
+
+/** The clone that has this folder, or the package that its project has installed. */
+function findPackage() {
+  try {
+    return dirname(createRequire(import.meta.url).resolve('vivarium/package.json'))
+  } catch {
+    return undefined
+  }
+}
+
+const source = findPackage()
+if (source !== undefined) {
+  const env = { ...process.env, npm_config_pack_destination: process.cwd() }
+  const output = execSync('npm pack --loglevel=error', { cwd: source, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const newest = `${output}`.trim().split('\n').at(-1)
+  for (const name of packed()) if (name !== newest) rmSync(name)
+} else if (packed().length === 0) {
+  console.error('vivarium is not installed in this project. Install it, or put its vivarium-*.tgz into this folder')
+  process.exit(1)
+}
 
 // Only this secret decrypts the store, so a second run keeps it.
 if (!existsSync('secret')) {
