@@ -65,7 +65,8 @@ export class Sweeper {
   set(name: string, time: number): void {
     if (time === NEVER) this.#expired.delete(name)
     else this.#expired.set(name, time)
-    this.#plan(time !== NEVER && this.#expired.size === MANY)
+    // A new instance would count a future `mtime` from its own start, and so get the entry again.
+    this.#plan(time !== NEVER && (this.#expired.size === MANY || this.#rule.firstSeen.has(name)))
   }
 
   /** Learns the leader's time from an entry. @param isNew it was written after the map was loaded */

@@ -62,6 +62,15 @@ describe('lifetimes whose mtime is in the future', () => {
       expect(await stored()).to.deep.equal([])
     })
 
+    it('is deleted within seconds, because a new instance would get it again', async () => {
+      await setClockBack()
+      const map = await open({ ttl: 5 * SECOND })
+      await world.pass(MINUTE)
+      await world.of(map.set('a', 1))
+      await world.pass(10 * SECOND)
+      expect((await open({ ttl: 5 * SECOND }, await newClient())).has('a')).to.equal(false)
+    })
+
     it('counts from the step back if it was written before, without a warning about expiresAt', async () => {
       const map = await open({ ttl: 5 * SECOND })
       await world.of(map.set('a', 1))
