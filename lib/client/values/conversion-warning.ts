@@ -12,8 +12,8 @@ export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) 
 
 const CONVERTS =
   'the schema converts, renames or filters stored data, so an update or transaction has to infer what to store. ' +
-  'Readers may get another value than its function has made, and filtered items may be deleted. Convert in a codec, ' +
-  'and let the schema only check and fill in'
+  'Readers may get another value than its function has made, and filtered items may be deleted. Convert in a codec ' +
+  'of makeCodec, and let the schema only check and fill in'
 /** For a misread field that the test does not count, such as one that the function adds and the schema strips. */
 export const MISREAD =
   'an update or transaction has stored a field that the schema converts or drops, so readers get another value than ' +

@@ -70,6 +70,10 @@ export const exceptions: readonly Exception[] = [
     files: ['integration/process/blocked-loop'],
   },
   {
+    reason: 'In a container, its program gets the warning of a store on no volume.',
+    titles: ['docs/guide/crashes.md prints what it shows'],
+  },
+  {
     reason: 'It is a soak test, which the present tests repeat.',
     files: ['integration/process/many-cycles'],
   },
