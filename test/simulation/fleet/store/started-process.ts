@@ -63,8 +63,8 @@ export class StartedProcess {
     const openPeer: OpenPeer = (given, waiting, thread) => {
       // A story may kill a process before its first event. Its microtasks still run.
       if (!process.alive) return new Promise(() => undefined)
-      if (this.address.isTentative) return Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'EADDRNOTAVAIL'))
       thread?.byDefault?.started()
+      if (this.address.isTentative) return Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'EADDRNOTAVAIL'))
       const { store, machine } = this.#dependencies
       const lock = 'store' in this.#dependencies.options ? undefined : store.lock(machine, process)
       return openInThread(given, waiting, { ...this.#dependencies, process, mainThread, lock })
