@@ -48,9 +48,14 @@ export class OldCopyCheck {
   }
 
   /** Whether the list comes from a clone of the directory of the only voter, which still serves. */
-  isOfClone({ version }: DynamicConfig): boolean {
+  isOfClone(other: DynamicConfig): boolean {
     const { serving, epoch, list } = this.#status()
-    return this.#hasClockEpochs && serving && version.epoch > epoch && votersIn(list).size === 1
+    const [voter, ...more] = votersIn(list)
+    if (!this.#hasClockEpochs || !serving || more.length > 0) return false
+    if (other.version.epoch !== epoch) return other.version.epoch > epoch
+    // Two copies that start in the same second take the same epoch. The clone then lists the voter at its own address.
+    const [own, others] = [list, other].map(({ members }) => members.find(({ id }) => id === voter)?.address)
+    return isAfter(other.version, list.version) && others !== undefined && others !== own
   }
 
   /** Takes a committed list of another peer. Returns true if this peer stops. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { recoveredList } from '../../../../lib/fleet/join/recovery/recovered-list.js'
-import { provesOldCopy } from '../../../../lib/host/links/old-copy.js'
+import { OldCopyCheck, provesOldCopy } from '../../../../lib/host/links/old-copy.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
@@ -22,4 +22,18 @@ describe('the proof of an old copy', () => {
     ['a list that only adds an observer', alone, { ...grown, members: [self, { ...other, role: 'observer' }] }, false],
   ] as const)
     it(`is ${isProof ? '' : 'not '}${what}`, () => expect(provesOldCopy(self.id, logged, committed)).to.equal(isProof))
+})
+
+describe('a list that a peer hears while the only voter serves in epoch 5', () => {
+  const moved = { ...grown, members: [{ ...self, address: 'memory://clone' }, other] }
+  const check = new OldCopyCheck(self.id, true, () => ({ serving: true, epoch: 5, list: alone }))
+  for (const [what, list, isOfClone] of [
+    ['a later epoch', { ...grown, version: zxid(6, 1) }, true],
+    ['that epoch, with the voter at another address', moved, true],
+    ['that epoch, with the voter at its address', grown, false],
+    ['that epoch, from before the voter has moved', { ...moved, version: zxid(5, 0) }, false],
+    ['an earlier epoch', { ...moved, version: zxid(4, 9) }, false],
+  ] as const)
+    it(`is ${isOfClone ? '' : 'not '}of a clone if it is of ${what}`, () =>
+      expect(check.isOfClone(list)).to.equal(isOfClone))
 })
