@@ -58,7 +58,7 @@ export class Sweeper {
     this.#mirror = mirror
     this.#rule = rule
     this.#usualWaitMs = usualWaitMs
-    this.#firstSweepAt = this.#internals.clock.now() + usualWaitMs / 2
+    this.#firstSweepAt = this.#internals.clock.now() + usualWaitMs / 4
   }
 
   /** Must follow each change of an entry. @param time when it has expired, or NEVER if it has not */

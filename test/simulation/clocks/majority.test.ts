@@ -117,7 +117,7 @@ describe('the time of a member', function () {
       await script.serving()
       const atWrongClock = await open(3)
       script.reached('the wrong clock leads, and has ended all', script.leader.id === 3 && atWrongClock.size === 0)
-      await script.pass(10_000)
+      await script.pass(6000)
       await script.of(script.peer(1).start())
       await script.pass(MINUTE)
       expect([(await open(1)).size, atWrongClock.size]).to.deep.equal([600, 600])
