@@ -63,6 +63,7 @@ export const exceptions: readonly Exception[] = [
   {
     reason:
       "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.9 had.",
+    files: ['integration/ensemble/damaged-checkpoint'],
     titles: ['is found when it is read for a lagging member'],
   },
   {
