@@ -1,4 +1,4 @@
-/** Lifetimes on a lone server whose clock was ahead once, so that `mtime` stands still in the future. */
+/** Lifetimes on a lone server whose clock was ahead once, so that `mtime` stays in the future. */
 import { expect } from 'chai'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { loadShared } from '../../../lib/client/shared/shared.js'
@@ -123,7 +123,7 @@ describe('lifetimes whose mtime is in the future', () => {
       expect(map.has('a')).to.equal(false)
     })
 
-    it('stays while a fake clock stands still', async () => {
+    it('stays while a fake clock does not advance', async () => {
       const began = world.time.now()
       const map = await open({ ttl: SECOND }, await clientAheadBy(() => began - world.time.now()))
       await world.of(map.set('a', 1))
