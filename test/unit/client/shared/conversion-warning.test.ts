@@ -257,6 +257,15 @@ describe('the warning of a schema that converts', () => {
       expect(count()).to.equal(1)
     })
 
+    it('warns of a deleted filtered item after it has warned of dropped fields', async () => {
+      const update = await updateOf()
+      for (let at = 0; at < 13; at++) await update({ [`key${at}`]: 1 })
+      await update({ shows: [{ free: 1, card: 'a' }] }, 1, entry => ({ ...entry, shows: [{ free: 2 }] }))
+      expect([world.warnings.length, count()]).to.deep.equal([1, 0])
+      await update({ shows }, 1, entry => ({ ...entry, shows: [...entry.shows, { free: 3 }] }))
+      expect(count()).to.equal(1)
+    })
+
     it('stops testing for new keys, and still warns when it deletes a filtered item', async () => {
       const update = await updateOf()
       const first = await update({ key: 1 })

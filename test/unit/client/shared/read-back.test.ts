@@ -154,11 +154,18 @@ describe('the check of a write with a schema', () => {
     })
   })
 
-  it('stores only the time of a section whose fields have their own defaults', async () => {
+  it('stores only the day of a section whose fields have their own defaults', async () => {
     const api = z.object({ version: z.string().default('2023-06-01'), timeoutMs: z.number().default(1000) })
     await (await open(z.object({ api: api.prefault({}) }))).set({})
     expect(await world.stored('/v')).to.deep.equal({ api: { version: '2023-06-01' } })
   })
+
+  for (const since of [1_800_000_000_000, '2027-01-03T12:00:00.000Z'])
+    it(`stores the whole section of the time ${since}, because another default may be a random choice`, async () => {
+      const trial = z.object({ since: z.any().default(since), group: z.string().default('a') })
+      await (await open(z.object({ trial: trial.prefault({}) }))).set({})
+      expect(await world.stored('/v')).to.deep.equal({ trial: { since, group: 'a' } })
+    })
 
   it('names an asynchronous schema as the cause', async () => {
     await world.zk.create('/v', 1)
