@@ -8,6 +8,7 @@ import { rxjs } from '../streams/rxjs.js'
 import { deepFreeze } from '../values/frozen.js'
 import { type ExpiryRule, NEVER } from './expiry-rule.js'
 import { ExpiryTimer } from './expiry-timer.js'
+import { isAhead } from './first-seen.js'
 import { keyOfName, nameOfKey } from './key-names.js'
 import { unreadable } from './shared-znodes.js'
 import type { Sweeper } from './sweeper.js'
@@ -138,7 +139,7 @@ export class MapEntries<V> {
     const time = isEntry ? rule.timeOf(name, value, znode.stat) : NEVER
     timer.set(key, time)
     if (isEntry) sweeper.observe(znode.stat, now, isNew)
-    sweeper.set(name, time <= now ? time : NEVER)
+    sweeper.set(name, time <= now ? time : NEVER, isEntry && isAhead(znode.stat.mtime, now))
     return time <= now ? undefined : value
   }
 

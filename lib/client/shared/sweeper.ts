@@ -61,12 +61,15 @@ export class Sweeper {
     this.#firstSweepAt = this.#internals.clock.now() + usualWaitMs / 4
   }
 
-  /** Must follow each change of an entry. @param time when it has expired, or NEVER if it has not */
-  set(name: string, time: number): void {
+  /**
+   * Must follow each change of an entry.
+   * @param time when it has expired, or NEVER if it has not
+   * @param isOfFuture a new instance would count its `mtime` from its own start, and so get the entry again
+   */
+  set(name: string, time: number, isOfFuture = false): void {
     if (time === NEVER) this.#expired.delete(name)
     else this.#expired.set(name, time)
-    // A new instance would count a future `mtime` from its own start, and so get the entry again.
-    this.#plan(time !== NEVER && (this.#expired.size === MANY || this.#rule.firstSeen.has(name)))
+    this.#plan(time !== NEVER && (this.#expired.size === MANY || isOfFuture))
   }
 
   /** Learns the leader's time from an entry. @param isNew it was written after the map was loaded */

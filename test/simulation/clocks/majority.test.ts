@@ -98,7 +98,7 @@ describe('the time of a member', function () {
       [0, 0, 2 * HOUR],
       [0, 2 * HOUR, 0],
     ])
-      it(`C32: is right for observer ${errorsAtStart.indexOf(2 * HOUR) + 1}, which links only to the one voter`, async () => {
+      it(`C32: is right for observer ${errorsAtStart.indexOf(2 * HOUR) + 1}, linked only to the voter`, async () => {
         await begin(errorsAtStart, { voters: 1, observers: 2, peer: { reconfigEnabled: true } })
         await script.pass(2000)
         expect([script.peer(3).host!.links.all.length, errors()]).to.deep.equal([1, [0, 0, 0]])
@@ -121,6 +121,15 @@ describe('the time of a member', function () {
       await script.of(script.peer(1).start())
       await script.pass(MINUTE)
       expect([(await open(1)).size, atWrongClock.size]).to.deep.equal([600, 600])
+    })
+
+    it('sweeps no sooner than usual at a clock that is a little behind', async () => {
+      await begin([-10_000, 0, 0])
+      const codes = await script.of(openMap(await script.client(script.peer(1)), '/codes', { ttl: 20_000 }))
+      await script.of(codes.set('a', 1))
+      await script.pass(30_000)
+      expect([codes.size, script.chain.now('/codes/a') !== undefined]).to.deep.equal([0, true])
+      await script.soon('C32', 'it is deleted', () => script.chain.now('/codes/a') === undefined, MINUTE)
     })
 
     /** Creates a TTL znode of ten minutes, and stops all members. Member 3 then leads with a clock that is behind. */
