@@ -29,7 +29,9 @@ export interface Networks {
 export interface MovableAddress {
   readonly current: string
   isHeld(): boolean
-  /** An address that the machine has got since the last choice, in the same subnet or on the same interface. */
+  /** Whether the machine has got an address since the last choice, in any network. */
+  hasGained(): boolean
+  /** Such an address in the same subnet or on the same interface. */
   next(): string | undefined
   /** Takes the next address if the current one is gone. False if the machine has neither. */
   renew(): boolean
@@ -73,21 +75,21 @@ export function movableAddress(
   const list = () => attempt(networks.ownAddresses)
   let [current, known] = [first, list() ?? []]
   const isHeld = () => list()?.some(({ address }) => address === current) ?? true
+  const isNew = ({ address }: OwnAddress) => !known.some(each => each.address === address)
+  const gained = () =>
+    (list() ?? []).filter(each => !each.isLoopback && isIP(each.address) === isIP(current) && isNew(each))
   // An address that the member has passed over belongs to another network. So may one that a VPN or a bridge has added.
   const next = () => {
     const former = known.find(({ address }) => address === current)
-    const isNew = ({ address }: OwnAddress) => !known.some(each => each.address === address)
-    const gained = (list() ?? []).filter(
-      each => !each.isLoopback && isIP(each.address) === isIP(current) && isNew(each),
-    )
-    if (named !== undefined) return addressIn(named, gained)
-    return former && (addressIn(former.cidr, gained) ?? addressIn(former.name, gained))
+    if (named !== undefined) return addressIn(named, gained())
+    return former && (addressIn(former.cidr, gained()) ?? addressIn(former.name, gained()))
   }
   return {
     get current() {
       return current
     },
     isHeld,
+    hasGained: () => gained().length > 0,
     next,
     renew() {
       if (isHeld()) return true

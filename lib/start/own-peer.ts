@@ -25,7 +25,7 @@ import { backOff, onAbort, pause } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
-import { AddressWatch, lostAddress } from './container/address-watch.js'
+import { AddressWatch, lostAddress, STRANDED_MS } from './container/address-watch.js'
 import { LocalSockets } from './local-sockets.js'
 import { OpeningChannel } from './opening-channel.js'
 import { type OwnOptions, ownOptions } from './own-options.js'
@@ -291,18 +291,24 @@ class OwnPeer implements Backend {
     )
   }
 
-  /** A peer that cannot listen would end the client. A new IPv6 address is listed before it can be bound. */
+  /**
+   * A peer that cannot listen ends the client, so this waits for an address. A new IPv6 address is listed before it can
+   * be bound. If the machine has a new address that stays of no use, it gives up, so that a restart can choose again.
+   */
   async #openAtHeldAddress(open: () => Promise<OpenedPeer>): Promise<OpenedPeer> {
     const { movable, signal } = this.#dependencies
+    const { clock } = this.#channel
     const former = movable?.current
-    for (; ; await pause(this.#channel.clock, ADDRESS_LOOK_MS, signal)) {
+    for (let giveUpAt = Number.POSITIVE_INFINITY; ; await pause(clock, ADDRESS_LOOK_MS, signal)) {
       signal.throwIfAborted()
-      if (movable === undefined) return open()
+      if (movable === undefined || clock.now() >= giveUpAt) return open()
       try {
         if (movable.renew()) return await open()
       } catch (error) {
         if (!hasCode(error, 'TRANSPORT_FAILED') || (movable.current === former && movable.isHeld())) throw error
       }
+      const hasAddress = movable.isHeld() || movable.hasGained()
+      giveUpAt = hasAddress ? Math.min(giveUpAt, clock.now() + STRANDED_MS) : Number.POSITIVE_INFINITY
       this.#channel.waitsFor = lostAddress(former!, true)
     }
   }

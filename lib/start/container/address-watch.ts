@@ -18,7 +18,7 @@ import type { MovableAddress } from '../own-network.js'
 const LOOK_MS = 2000
 const CONFIRM_MS = 5000
 /** Longer than the other members take to move. After that, only a restart helps a member without a leader. */
-const STRANDED_MS = 20_000
+export const STRANDED_MS = 20_000
 
 export function lostAddress(address: string, blocking: boolean): HealthCause {
   const message = `this machine has lost the address ${address}, so no other instance can connect to this one`

@@ -125,7 +125,8 @@ describe('the address that a member has chosen', () => {
   })
 
   it('does not give way to one of another interface and subnet, as of a bridge or a VPN', () => {
-    expect(movable(['docker0 172.17.0.1/16', 'tun0 10.8.0.2/24'])!.next()).to.equal(undefined)
+    const address = movable(['docker0 172.17.0.1/16', 'tun0 10.8.0.2/24'])!
+    expect([address.next(), address.hasGained()]).to.eql([undefined, true])
   })
 
   it('stays while the machine has it, or cannot list its addresses', () => {
@@ -136,6 +137,7 @@ describe('the address that a member has chosen', () => {
   it('does not give way to one that it has passed over, or to another version of IP', () => {
     const address = movable(['eth1 172.18.0.2/16', 'eth2 fd00::2/64'])!
     expect([address.next(), address.renew(), address.current]).to.eql([undefined, false, '10.0.1.7'])
+    expect(address.hasGained()).to.equal(false)
   })
 
   it('remains in the subnet of VIVARIUM_ADDRESS', () => {

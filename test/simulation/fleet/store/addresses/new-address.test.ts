@@ -111,11 +111,29 @@ describe('a member of start() that has lost its address', function () {
     const [only] = (await fleet.begin(1)) as [Instance]
     lose(fleet, [only])
     only.machine.host!.failAsLeftOut('ENSEMBLE_MISMATCH', 'it is left out')
-    await fleet.pass(10_000)
+    await fleet.pass(30_000)
     expect(only.zk!.health().causes[0]).to.include({ code: 'fleet-unreachable', blocking: true })
     renumber(fleet, [only])
     await fleet.takeWrites('A6', [only], 10_000)
   })
+
+  for (const why of ['is in another network', 'can never be bound'])
+    story(`ends, so that a restart chooses again, if it is left out and its new address ${why}`, async fleet => {
+      const [only] = (await fleet.begin(1)) as [Instance]
+      const [{ address }, { signal }] = [only.running!, only.zk!]
+      lose(fleet, [only])
+      only.machine.host!.failAsLeftOut('ENSEMBLE_MISMATCH', 'it is left out')
+      await fleet.pass(3000)
+      address.isTentative = true
+      if (why === 'is in another network') address.isInOtherNetwork = true
+      else renumber(fleet, [only])
+      await fleet.pass(15_000)
+      expect(signal.aborted).to.equal(false)
+      await fleet.until('A6', () => !signal.aborted && 'it still waits', 10_000)
+      expect(signal.reason).to.include({ code: 'TRANSPORT_FAILED' })
+      fleet.heal()
+      await fleet.takeWrites('A6', [only], 60_000)
+    })
 
   story('keeps its copy, and fails /livez, if the fleet cannot go on', async fleet => {
     const all = await fleet.begin(3)

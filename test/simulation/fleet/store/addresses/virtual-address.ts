@@ -8,6 +8,8 @@ export class VirtualAddress implements MovableAddress {
   /** It is listed, and cannot be bound yet. */
   isTentative = false
   gained: PeerId | undefined
+  /** The machine has got an address that the member may not take. */
+  isInOtherNetwork = false
   readonly #machine: VirtualPeer
 
   constructor(machine: VirtualPeer) {
@@ -20,6 +22,10 @@ export class VirtualAddress implements MovableAddress {
 
   isHeld(): boolean {
     return !this.isGone
+  }
+
+  hasGained(): boolean {
+    return this.isInOtherNetwork || this.gained !== undefined
   }
 
   next(): string | undefined {
