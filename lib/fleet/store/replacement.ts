@@ -105,7 +105,7 @@ const IF_IT_HANGS =
   'Check the network and the firewall. If the instances have several networks, set VIVARIUM_ADDRESS on each to a ' +
   'subnet that all share. If that process hangs, end it'
 
-const IF_POD_HANGS = `${IF_IT_HANGS}. If its node is lost for good, delete the node, or the pod by force. ${ONLY_IF_OFF}`
+const IF_NODE_HANGS = `If its node is lost for good, delete the node, or the pod by force. ${ONLY_IF_OFF}`
 
 const UNTIL_OFFER =
   'Wait for them, and check the network. ' +
@@ -134,7 +134,7 @@ export function waitingFor(
       : blockingCause('store-waits', message, 'Wait for them, and check the node and the network')
   }
   if (life === 'runs') {
-    const next = hasNodes ? IF_POD_HANGS : IF_IT_HANGS
+    const next = hasNodes ? `${IF_IT_HANGS}. ${IF_NODE_HANGS}` : IF_IT_HANGS
     return blockingCause('fleet-unreachable', `${unreached}, although the platform says that one runs`, next)
   }
   if (replacement.kind === 'unproven') {

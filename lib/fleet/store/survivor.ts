@@ -200,7 +200,8 @@ export class Survivor extends StoreTask {
 
 /** Only a peer that is no member yet restores the backup (restoration.ts). */
 function offerToRestore(token: string): string {
-  return `${offerOf(token, IF_STOPPED)}. If that instance has a data directory, move that aside, and give it a new, empty one`
+  const offer = offerOf(token, IF_STOPPED)
+  return `${offer}. If that instance has a data directory, move that aside, and give it a new, empty one`
 }
 
 const NOT_ASKED_YET = blockingCause('store-waits', 'this member asks the store whether the other voters run', 'Wait')

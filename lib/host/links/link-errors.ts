@@ -79,7 +79,9 @@ export function superseded(peer: PeerId): LinkError {
 
 export function ofClone(self: PeerId, peer: PeerId): LinkError {
   const what = `peers ${self} and ${peer} follow two copies of the data directory of the only voter`
-  return { code: 'DUPLICATE_PEER', message: `${what}. Compare their data, and stop the members of one side` }
+  // An observer cannot tell a clone from a voter that has restarted at another address, until its own link times out.
+  const advice = 'Or that voter has just restarted. If this stays, compare their data, and stop the members of one side'
+  return { code: 'DUPLICATE_PEER', message: `${what}. ${advice}` }
 }
 
 /**

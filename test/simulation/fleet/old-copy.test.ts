@@ -151,7 +151,7 @@ describe('a member that must not be stopped as an old copy', function () {
     expect(fleet.machine(1).opened!.view.children('/')).to.include('later')
   })
 
-  it('goes on as the only voter, with its standby, beside a clone of its volume that has got other voters', async () => {
+  it('goes on as the only voter, with its standby, beside a clone of its volume that has other voters', async () => {
     const fleet = new Piloted(5, number => ({
       bootstrap: number === 1 ? 'single' : undefined,
       autopilot: { promoteAfterMs: 500 },
