@@ -206,11 +206,11 @@ describe('W18: a change that the instances check', function () {
     expect(logged.join()).not.to.match(/not valid|last valid/)
   })
 
-  /** Like a member of 0.5, it does not know the path of a check. */
-  async function formerMember(): Promise<string> {
+  async function proxy(edit: (request: string) => string, accepts = () => true): Promise<string> {
     const server = createServer(client => {
+      if (!accepts()) return void client.destroy()
       const upstream = createConnection(peer.clientPort!.port!, '127.0.0.1')
-      client.on('data', bytes => upstream.write(bytes.toString('latin1').replace('/check/', '/other/'), 'latin1'))
+      client.on('data', bytes => upstream.write(edit(bytes.toString('latin1')), 'latin1'))
       client.on('error', () => undefined).on('close', () => upstream.destroy())
       upstream.on('error', () => client.destroy()).pipe(client)
     })
@@ -222,10 +222,17 @@ describe('W18: a change that the instances check', function () {
   it('finds the server that can ask, also below a chroot', async () => {
     await gateway.create('/app')
     await settings(orders.chroot('/app'), '/config', { defaults: { pool: 1 } })
-    const former = await formerMember()
-    // The first server is a random one.
-    const servers = `${serversOf([peer])}${`,${former}`.repeat(200)}/app`
+    let hasUsedFormer = false
+    // Like a member of 0.5, it does not know the path of a check.
+    const former = await proxy(request => {
+      hasUsedFormer = true
+      return request.replace('/check/', '/other/')
+    })
+    // The first server is a random one, so this one refuses until the command has its session at the other.
+    const current = await proxy(String, () => hasUsedFormer)
+    const servers = `${current},${former}/app`
     await run(`settings set /config pool=many --force -s ${servers}`, 1, /refuses pool.*\nnothing was written/)
+    hasUsedFormer = false
     await run(`settings set /config pool=2 -s ${servers}`)
     await run(`settings set /config pool=3 -s ${former}/app`, 1, /cannot ask/)
     expect(await stored('/app/config')).to.equal('{"pool":2}')
