@@ -22,7 +22,10 @@ import { inOrderOf, normalized } from './item-order.js'
 import { isFilteredItem, isSameText, outputOf } from './read-back.js'
 import { withoutSchema } from './schema.js'
 
-/** The path of a part that shows the conversion, or undefined. It costs up to five reads of the value. */
+/** A default that is a random choice gives the same value in many reads. */
+const REREADS_OF_DEFAULT = 32
+
+/** The path of a part that shows the conversion, or undefined. Without a suspect part, it costs up to four reads. */
 export function convertedPart(codec: Codec<unknown>, stored: unknown): Path | undefined {
   try {
     return findConverted(codec, stored)
@@ -56,9 +59,15 @@ function findConverted(codec: Codec<unknown>, stored: unknown): Path | undefined
   const twice = outputOf(codec, output)
   const again = twice === undefined ? [] : differences(output, inOrderOf(output, twice))
   const converted = again.filter(each => each.read !== null && !isSameText(each)).map(({ path }) => path)
-  // This read is the last, so that it has each change of a field that follows the clock.
-  const varying = new Set(changesFrom(output, outputOf(codec, stored)).map(shapeOf))
-  const isSteady = (path: Path) => !varying.has(shapeOf(path))
+  // These reads are the last, so that they have each change of a field that follows the clock.
+  const varying = new Set<string>()
+  let rereads = 0
+  const isSteady = (path: Path): boolean => {
+    const rereadsMax = partAt(stored, path) === undefined ? REREADS_OF_DEFAULT : 1
+    for (; rereads < rereadsMax && !varying.has(shapeOf(path)); rereads++)
+      for (const each of changesFrom(output, outputOf(codec, stored))) varying.add(shapeOf(each))
+    return !varying.has(shapeOf(path))
+  }
   const changed = [...changesFrom(output, without.value), ...converted].find(isSteady)
   return changed ?? changesFrom(output, passed).find(isSteady)?.slice(0, -1)
 }

@@ -181,6 +181,14 @@ describe('the warning of a schema that converts', () => {
     expect(world.warned()).to.deep.equal(['codec'])
   })
 
+  it('is not given for a default that is a random choice', async () => {
+    const Trial = z.object({ runs: z.number(), group: z.string().default(() => (reads++ % 9 ? 'a' : 'b')) })
+    for (let first = 0; first < 9; first++) {
+      reads = first
+      expect(await warningsOf('shared update', [Trial, { runs: 0, card: 7 }]), `from read ${first}`).to.equal(0)
+    }
+  })
+
   it('is given late if a client has made hundreds of schemas', async () => {
     await world.zk.create('/v', { runs: 0, hold: 3 })
     const update = async (hold: z.ZodType) => (await calls['plain update'](z.object({ runs: z.number(), hold })))()

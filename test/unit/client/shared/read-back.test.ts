@@ -160,7 +160,7 @@ describe('the check of a write with a schema', () => {
     expect(await world.stored('/v')).to.deep.equal({ api: { version: '2023-06-01' } })
   })
 
-  for (const since of [1_800_000_000_000, '2027-01-03T12:00:00.000Z'])
+  for (const since of [1_600_000_000_000, '2020-01-03T12:00:00.000Z', '2023-11-14'])
     it(`stores the whole section of the time ${since}, because another default may be a random choice`, async () => {
       const trial = z.object({ since: z.any().default(since), group: z.string().default('a') })
       await (await open(z.object({ trial: trial.prefault({}) }))).set({})
