@@ -64,13 +64,14 @@ export function copiesOfOthers(copies: readonly Copy[], items: readonly Former[]
   return copies.filter(([copy, { before }]) => texts.has(textOf(copy)) && textOf(copy) !== textOf(before))
 }
 
-/** For each item, the only former one with an equal field, or else the one at its position. */
+/** For each item, the only former one with its `id` or another equal field, or else the one at its position. */
 export function similarItems(made: readonly Description[], items: readonly Former[]): (Former | undefined)[] {
   const fieldsIn = ({ fields }: Description) => [...(fields ?? [])].map(([key, { text }]) => `${key}=${text}`)
   const owners = new Map<string, Former | undefined>(items.map(item => [item.before.text, item]))
   for (const item of items)
     for (const field of fieldsIn(item.before)) owners.set(field, owners.has(field) ? undefined : item)
-  return made.map((item, at) => [item.text, ...fieldsIn(item)].flatMap(each => owners.get(each) ?? [])[0] ?? items[at])
+  const signsOf = (item: Description) => [item.text, `id=${idOf(item)}`, ...fieldsIn(item)]
+  return made.map((item, at) => signsOf(item).flatMap(each => owners.get(each) ?? [])[0] ?? items[at])
 }
 
 /** The former field that the schema has converted to this value. */

@@ -46,5 +46,7 @@ describe('random edits with an older schema', () => {
 
   it('find sorted items although a derived field has the same values by chance', () =>
     check([302, 1032], 'any', ofAnySchema))
+  it('convert no untouched field of an item that shares a value with another', () =>
+    check([260911271], 'any', ofAnySchema))
   it('drop no unknown field to find a stored form for a new item', () => check([72], 'any', ofAnySchema))
 })
