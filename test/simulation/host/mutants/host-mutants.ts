@@ -210,7 +210,8 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'the leader takes requests of a session from whichever peer they come',
     rows: ['S6'],
-    scenario: moving,
+    // A request must still be on its way from the former peer when the session has moved.
+    scenario: { ...moving, faults: ['moveSession', 'clog'], faultEveryMs: 60, roaming: 5 },
     apply: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
   },
   {
