@@ -76,12 +76,15 @@ export function noise(size: Size): void {
     plays(
       'so pauses of up to 480 ms everywhere cause at most one election a minute',
       async () => {
-        const outage = await Outage.begin({ seed: 1, ...settings[0]!, writePauseMs: 200 })
-        const { script, random } = outage
-        const rhythm = { lastsMs: () => random.between(400, 480), restsMs: () => random.between(1000, 2000) }
-        for (const member of script.peers) repeated(outage, () => frozen(outage, member), rhythm)
-        await script.pass(size.noiseMs)
-        script.demand('L12', `${outage.elections.length} elections`, outage.elections.length <= minutes)
+        // Without the rule, only about every second minute has more elections.
+        for (const seed of seedsUpTo(Math.ceil(8 / minutes))) {
+          const outage = await Outage.begin({ seed, ...settings[0]!, writePauseMs: 200 })
+          const { script, random } = outage
+          const rhythm = { lastsMs: () => random.between(400, 480), restsMs: () => random.between(1000, 2000) }
+          for (const member of script.peers) repeated(outage, () => frozen(outage, member), rhythm)
+          await script.pass(size.noiseMs)
+          script.demand('L12', `${outage.elections.length} elections`, outage.elections.length <= minutes)
+        }
       },
       noLengthening,
     )
