@@ -110,6 +110,8 @@ describe('the time of a member', function () {
         script.of(openMap(await script.client(script.peer(id)), '/codes', { ttl: HOUR }))
       const codes = await open(1)
       await script.of(Promise.all(Array.from({ length: 600 }, (_, at) => codes.set(`${at}`, at))))
+      // With equal logs, the highest id wins.
+      await script.pass(1000)
       for (const peer of script.peers) peer.crash(false)
       await script.of(script.peer(3).start())
       step(2 * HOUR, 3)
@@ -136,6 +138,7 @@ describe('the time of a member', function () {
     async function restartWithToken(afterMs: number): Promise<void> {
       await begin([0, 0, -2 * HOUR])
       await script.of((await script.client(script.leader)).create('/token', '', { ttl: 10 * MINUTE }))
+      await script.pass(1000)
       for (const peer of script.peers) peer.crash(false)
       await script.pass(afterMs)
       await script.of(Promise.all([2, 3].map(id => script.peer(id).start())))
