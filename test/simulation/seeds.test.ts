@@ -73,8 +73,8 @@ describe('simulation', function () {
     holdsFor(3, evenlySlow)
   })
 
-  it('Z29: loses nothing in seeds 1 to 10 with voters whose disks are wiped', () => {
-    expect(sum(holdsFor(10, wipes).map(faults => faults.get('wipe') ?? 0))).to.be.greaterThan(20)
+  it('Z29: loses nothing in seeds 1 to 15 with voters whose disks are wiped', () => {
+    expect(sum(holdsFor(15, wipes).map(faults => faults.get('wipe') ?? 0))).to.be.greaterThan(20)
   })
 
   it('Z29, L1: holds for seeds 1 to 30 when members leave and lose their disks in the first second', () => {

@@ -25,6 +25,8 @@ describe('K16: the handlers of a bus', function () {
     tenant.run('subscribe', () => bus.messages$('news').subscribe(note('subscriber')))
     await tenant.run('ada', () => Promise.all([bus.publish('news', 1), bus.request('rooms', 'a', 1)]))
     await tenant.run('ben', () => rooms.close())
+    // `publish` does not wait for the delivery.
+    await settle(100)
     tenant.disable()
     expect([...seen]).to.have.members(['handler serve', 'onRelease serve', 'subscriber subscribe'])
   })
