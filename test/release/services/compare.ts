@@ -8,8 +8,12 @@ export type Runner = (round: number) => Promise<readonly Figures[]>
 
 const SLACK_MS = 30
 const FAILED_SHARE = 0.1
-/** Chance decides much in one run, such as whether an instance dies with a lock. */
-const ROUNDS = 3
+/**
+ * Chance decides much in one run, such as whether an instance dies with a lock. Near overload, an equal build is worse
+ * in one round of five. So a request must be worse in the first round, and in 7 of 10.
+ */
+const WORSE_ROUNDS_MIN = 7
+const ROUNDS = 10
 
 /** Each round runs once, also beside several releases. */
 export function runnerOf(build: Build, service: Service, seed: number): Runner {
@@ -24,15 +28,19 @@ export function isWorse(ours: Figures, former: Figures): boolean {
   return ours.medianMs > 2 * former.medianMs + SLACK_MS || ours.p90Ms > 2 * former.p90Ms + SLACK_MS
 }
 
-/** The indexes of the loads that are worse in every round. It makes only the runs that can change the result. */
+/** The indexes of the loads that are worse. It makes only the runs that can change the result. */
 export async function findWorse(ours: Runner, former: Runner): Promise<number[]> {
-  let suspects = [...(await ours(0)).keys()]
-  for (let round = 0; round < ROUNDS && suspects.length > 0; round++) {
-    const figures = await ours(round)
-    suspects = suspects.filter(at => isWorse(figures[at]!, { ...figures[at]!, failed: 0, medianMs: 0, p90Ms: 0 }))
-    if (suspects.length === 0) break
-    const before = await former(round)
-    suspects = suspects.filter(at => isWorse(figures[at]!, before[at]!))
+  const isWorseIn = async (round: number, at: number): Promise<boolean> => {
+    const figures = (await ours(round))[at]!
+    const best = { ...figures, failed: 0, medianMs: 0, p90Ms: 0 }
+    return isWorse(figures, best) && isWorse(figures, (await former(round))[at]!)
   }
-  return suspects
+  const found: number[] = []
+  for (const at of (await ours(0)).keys()) {
+    if (!(await isWorseIn(0, at))) continue
+    let missing = WORSE_ROUNDS_MIN - 1
+    for (let round = 1; missing > 0 && missing <= ROUNDS - round; round++) if (await isWorseIn(round, at)) missing--
+    if (missing === 0) found.push(at)
+  }
+  return found
 }

@@ -17,9 +17,11 @@ describe('the comparison of services', () => {
       expect(isWorse({ ...USUAL, ...change }, USUAL)).to.equal(true)
   })
 
-  it('names a request only if it is worse in each round', async () => {
-    expect(await findWorse(rounds([99, 99, 99]), rounds([10, 10, 10]))).to.deep.equal([1])
-    expect(await findWorse(rounds([99, 99, 99]), rounds([10, 10, 99]))).to.deep.equal([])
+  it('names a request if it is worse in the first round, and in seven of ten', async () => {
+    const former = rounds(Array(10).fill(10))
+    expect(await findWorse(rounds([99, 10, 10, 10, 99, 99, 99, 99, 99, 99]), former)).to.deep.equal([1])
+    expect(await findWorse(rounds([99, 99, 99, 99, 99, 99, 10, 10, 10, 10]), former)).to.deep.equal([])
+    expect(await findWorse(rounds(Array(10).fill(99)), rounds(Array(10).fill(99)))).to.deep.equal([])
   })
 
   describe('finds in 0.7 beside 0.6, and does not accept', function () {
