@@ -92,6 +92,8 @@ export interface MemberLiveness {
   readonly isSilent: boolean
   /** It keeps up with this peer's leader, and acknowledges proposals. So it could vote. */
   readonly caughtUp: boolean
+  /** By its last notification, it suspects its leader. */
+  readonly suspects?: true
 }
 
 /** What blocks the bootstrap. Ids are in ascending order. */

@@ -13,6 +13,7 @@ const RULES = 'lib/host/members/rules.ts'
 const AUTOPILOT = 'lib/host/members/autopilot.ts'
 const TWO_NODES = 'lib/host/members/two-nodes.ts'
 const OUTAGES = 'lib/fleet/store/outages/outage-check.ts'
+const TIE_BREAKER = 'lib/fleet/store/tie-breaker.ts'
 const WITHOUT_NODES = { file: 'lib/fleet/join/entries.ts', from: 'node !== undefined && { node }', to: 'false' }
 const setting = { proof: 'kubelet' } as const
 
@@ -205,9 +206,7 @@ export const nodeStories: readonly ProgressStory[] = [
     cuts.map(how => ({
       name: `P17: on two nodes a ${role} that alone is cut off (${how}) loses the tie-break, even with a faster store`,
       setting,
-      mutants: [{ file: 'lib/fleet/store/tie-breaker.ts', from: 'yieldMs > 0', to: 'false' }].filter(
-        () => how === 'both ways',
-      ),
+      mutants: [{ file: TIE_BREAKER, from: 'yieldMs > 0', to: 'false' }].filter(() => how === 'both ways'),
       isLong: role !== 'follower' || how !== 'both ways',
       async play(fleet: StoredFleet) {
         const [leader, follower, standby] = await startOn(fleet, 'aba')
@@ -220,6 +219,24 @@ export const nodeStories: readonly ProgressStory[] = [
       },
     })),
   ),
+  ...(['follower', 'leader'] as const).map(role => ({
+    name: `P17: on two nodes a busy ${role} that is cut off in one direction loses the tie-break`,
+    setting,
+    mutants: [{ file: TIE_BREAKER, from: 'suspects && reachesObserver', to: role === 'leader' ? 'suspects' : 'false' }],
+    async play(fleet: StoredFleet) {
+      const [leader, follower, standby] = await startOn(fleet, 'aba')
+      const [victim, other] = role === 'leader' ? [leader!, follower!] : [follower!, leader!]
+      const answerMs = role === 'leader' ? 2000 : 200
+      fleet.failStore(() => ({ effectMs: answerMs, answerMs }), other)
+      // Either way the leader hears the follower, and the follower hears nothing.
+      fleet.cut(role === 'leader' ? 'outbound' : 'inbound', [victim])
+      for (let round = 0; round < 25; round++) {
+        void Promise.allSettled([victim, other].map(({ zk }) => zk!.create('/busy-', '', { sequential: true })))
+        await fleet.pass(200)
+      }
+      await makesProgress(fleet, ROW, { instances: [other, standby!], isDurable: true })
+    },
+  })),
   {
     name: 'P17: the option voters of any instance wins, and a fleet that then waits for a node names it',
     setting,
