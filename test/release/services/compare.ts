@@ -15,10 +15,15 @@ const FAILED_SHARE = 0.1
 const WORSE_ROUNDS_MIN = 7
 const ROUNDS = 10
 
+/** A seed has 32 bits, so the first term alone would repeat after four rounds. */
+export function seedOfRound(seed: number, round: number): number {
+  return (seed + round * 2 ** 30 + Math.floor(round / 4) * 2 ** 24) >>> 0
+}
+
 /** Each round runs once, also beside several releases. */
 export function runnerOf(build: Build, service: Service, seed: number): Runner {
   const rounds: Promise<Figures[]>[] = []
-  return round => (rounds[round] ??= runService(build, service, (seed + round * 2 ** 30) >>> 0))
+  return round => (rounds[round] ??= runService(build, service, seedOfRound(seed, round)))
 }
 
 /** A request that often fails on the former build has no latency to compare. */

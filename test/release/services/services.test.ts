@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { type Build, loadBuild } from './builds.js'
-import { findWorse, isWorse, runnerOf } from './compare.js'
+import { findWorse, isWorse, runnerOf, seedOfRound } from './compare.js'
 import type { Figures } from './run-service.js'
 import { drawService } from './service.js'
 import { tradeOffFor } from './trade-offs.js'
@@ -22,6 +22,10 @@ describe('the comparison of services', () => {
     expect(await findWorse(rounds([99, 10, 10, 10, 99, 99, 99, 99, 99, 99]), former)).to.deep.equal([1])
     expect(await findWorse(rounds([99, 99, 99, 99, 99, 99, 10, 10, 10, 10]), former)).to.deep.equal([])
     expect(await findWorse(rounds(Array(10).fill(99)), rounds(Array(10).fill(99)))).to.deep.equal([])
+  })
+
+  it('gives each round another seed', () => {
+    expect(new Set(Array.from({ length: 10 }, (_, round) => seedOfRound(7, round))).size).to.equal(10)
   })
 
   describe('finds in 0.7 beside 0.6, and does not accept', function () {
