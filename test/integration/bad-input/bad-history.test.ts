@@ -9,7 +9,7 @@ import { expect } from 'chai'
 import { Level } from 'level'
 import { Peer, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { flipped, type Pass } from '../../support/peers/data-dir.js'
+import { damagingReads, flipped } from '../../support/peers/data-dir.js'
 import { checkpoint } from '../../support/peers/storages.js'
 import { contents, Heard } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
@@ -132,18 +132,8 @@ describe('old history that has rotted', function () {
     await start(1, 2)
     await serving()
     expect(warned()).to.deep.equal([])
-    const { iterator } = Level.prototype
-    Level.prototype.iterator = function (this: unknown, ...args: unknown[]) {
-      const found = (iterator as Pass).apply(this, args)
-      const nextv = found.nextv.bind(found)
-      found.nextv = (async (size: number) =>
-        (await nextv(size)).map(([key, value]: [Buffer | undefined, Buffer]) => [
-          key,
-          key !== undefined && keys.has(key.toString('hex')) ? flipped(value, 40) : value,
-        ])) as never
-      return found
-    } as never
-    try {
+    const damage = (value: Buffer, key?: Buffer) => (key && keys.has(key.toString('hex')) ? flipped(value, 40) : value)
+    await damagingReads(damage, async () => {
       const leader = [1, 2].find(id => peerOf(id).status.role === 'leading')!
       await start(3)
       await serving()
@@ -152,8 +142,6 @@ describe('old history that has rotted', function () {
       await expectAllEqual()
       await write(3, 'd')
       await expectAllEqual()
-    } finally {
-      Level.prototype.iterator = iterator
-    }
+    })
   })
 })

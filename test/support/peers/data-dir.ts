@@ -128,6 +128,32 @@ export function flipped(bytes: Uint8Array, at: number, bit = 1): Buffer {
   return copy
 }
 
+/** While `work` runs, LevelDB's iterators give what `damage` makes of each value. LevelDB would not report that. */
+export async function damagingReads<T>(
+  damage: (value: Buffer, key?: Buffer) => Buffer,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { iterator } = Level.prototype
+  Level.prototype.iterator = function (this: unknown, options?: { values?: boolean }) {
+    const found = (iterator as Pass).call(this, options)
+    // `keys()` also comes here, and gets no values. The cleaner calls it in the background, at any time.
+    if (options?.values === false) return found
+    const damaged = ([key, value]: [Buffer, Buffer]) => [key, damage(value, key)]
+    const [next, nextv] = [found.next.bind(found), found.nextv.bind(found)]
+    found.nextv = async (size: number) => (await nextv(size)).map(damaged)
+    found.next = async () => {
+      const entry = await next()
+      return entry && damaged(entry)
+    }
+    return found
+  } as never
+  try {
+    return await work()
+  } finally {
+    Level.prototype.iterator = iterator
+  }
+}
+
 export interface WriteHooks {
   before?(operations: readonly { readonly key: Buffer; readonly value?: Buffer }[]): Promise<unknown> | undefined
   after?(): Promise<unknown>

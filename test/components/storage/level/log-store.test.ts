@@ -6,7 +6,7 @@ import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { encodeWords } from '../../../../lib/storage/level/leveldb/fixed-record.js'
 import { EPOCHS_KEY, groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, flipped, type Pass } from '../../../support/peers/data-dir.js'
+import { DataDir, damagingReads, flipped, type Pass } from '../../../support/peers/data-dir.js'
 
 const all = proposals(ZERO, 1, 12)
 const groups = [all.slice(0, 4), all.slice(4, 8), all.slice(8)]
@@ -123,19 +123,11 @@ describe('log store', () => {
     const storage = data.store()
     await storage.open()
     for (const group of groups) await storage.append(group)
-    const { iterator } = Level.prototype
-    Level.prototype.iterator = function (this: unknown, ...args: unknown[]) {
-      const found = (iterator as Pass).apply(this, args)
-      const nextv = found.nextv.bind(found)
-      found.nextv = (async (size: number) =>
-        (await nextv(size)).map(([key, value]: [Buffer, Buffer]) => [key, flipped(value, 30)])) as never
-      return found
-    } as never
-    try {
-      expect(await codeOf(history(storage))).to.equal('DATA_CORRUPT')
-    } finally {
-      Level.prototype.iterator = iterator
-    }
+    const reading = damagingReads(
+      value => flipped(value, 30),
+      () => history(storage),
+    )
+    expect(await codeOf(reading)).to.equal('DATA_CORRUPT')
     expect(await codeOf(history(storage))).to.equal('STORAGE_FAILED')
     expect(await codeOf(storage.append(proposals(zxid(1, 12), 1, 1)))).to.equal('STORAGE_FAILED')
   })

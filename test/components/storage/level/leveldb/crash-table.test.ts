@@ -1,7 +1,6 @@
 /** Tests each row of the table in level-components.ts with two databases that a crash or a lost write could leave. */
 import { cp, rm } from 'node:fs/promises'
 import { expect } from 'chai'
-import { Level } from 'level'
 import type { Storage } from '../../../../../lib/index.js'
 import { encodeZnode } from '../../../../../lib/model/codec/tree-codec.js'
 import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
@@ -16,7 +15,7 @@ import {
   sessionRecord,
   znode,
 } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, flipped, type Pass, watchingWrites } from '../../../../support/peers/data-dir.js'
+import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.js'
 
 const COUNT = 2600
 
@@ -234,26 +233,10 @@ describe('crash table', () => {
       const data = await make()
       await withCheckpoint(data)
       await data.with(async storage => {
-        const { iterator: open } = Level.prototype
-        Level.prototype.iterator = function (this: unknown, ...args: unknown[]) {
-          const iterator = (open as Pass).apply(this, args)
-          const nextv = iterator.nextv.bind(iterator)
-          iterator.nextv = (async (size: number) =>
-            (await nextv(size)).map(([key, value]: [Buffer, Buffer]) => [
-              key,
-              flipped(value, value.length - 9),
-            ])) as never
-          return iterator
-        } as never
-        try {
-          const { chunks } = await storage.readSnapshot()
-          const reading = (async () => {
-            for await (const _ of chunks);
-          })()
-          expect(await codeOf(reading)).to.equal('DATA_CORRUPT')
-        } finally {
-          Level.prototype.iterator = open
+        async function read() {
+          for await (const _ of (await storage.readSnapshot()).chunks);
         }
+        expect(await codeOf(damagingReads(value => flipped(value, value.length - 9), read))).to.equal('DATA_CORRUPT')
       })
     })
   })

@@ -1,12 +1,11 @@
 /** D1: damage before the checkpoint only shortens the log. After the checkpoint it is reported as damage. */
 import { expect } from 'chai'
-import { Level } from 'level'
 import { encodeGroup } from '../../../../../lib/model/codec/record.js'
 import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
 import type { LostHistory, Zxid } from '../../../../../lib/storage/index.js'
 import { groupKey } from '../../../../../lib/storage/level/leveldb/keys.js'
 import { changes, codeOf, history, plain, proposals } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, flipped, type Pass, watchingWrites } from '../../../../support/peers/data-dir.js'
+import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.js'
 
 const all = proposals(ZERO, 1, 12)
 const groups = [all.slice(0, 4), all.slice(4, 8), all.slice(8)]
@@ -121,27 +120,9 @@ describe('history behind the checkpoint', () => {
   })
 
   describe('when it is read', () => {
-    /** Simulates that the value of one group was damaged after the start. LevelDB would not report it. */
-    async function rotten<T>(group: number, work: () => Promise<T>): Promise<T> {
-      const { iterator } = Level.prototype
-      Level.prototype.iterator = function (this: unknown, ...args: unknown[]) {
-        const found = (iterator as Pass).apply(this, args)
-        const rot = ([key, value]: [Buffer, Buffer]) => [key, key.equals(keyOf(group)) ? flipped(value, 30) : value]
-        const nextv = found.nextv.bind(found)
-        found.nextv = (async (size: number) => (await nextv(size)).map(rot)) as never
-        const next = found.next.bind(found)
-        found.next = (async () => {
-          const entry = await next()
-          return entry === undefined ? undefined : rot(entry)
-        }) as never
-        return found
-      } as never
-      try {
-        return await work()
-      } finally {
-        Level.prototype.iterator = iterator
-      }
-    }
+    /** Simulates that the value of one group was damaged after the start. */
+    const rotten = <T>(group: number, work: () => Promise<T>) =>
+      damagingReads((value, key) => (key?.equals(keyOf(group)) ? flipped(value, 30) : value), work)
 
     it('is dropped up to the damage; the reader gets an error, and the store continues', async () => {
       await fill(10)
