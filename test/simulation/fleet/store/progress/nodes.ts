@@ -15,6 +15,7 @@ const TWO_NODES = 'lib/host/members/two-nodes.ts'
 const OUTAGES = 'lib/fleet/store/outages/outage-check.ts'
 const TIE_BREAKER = 'lib/fleet/store/tie-breaker.ts'
 const WITHOUT_NODES = { file: 'lib/fleet/join/entries.ts', from: 'node !== undefined && { node }', to: 'false' }
+const WITHOUT_QUERY = { file: TIE_BREAKER, from: '!(await this.#reachesMostObservers(signal))', to: 'false' }
 const setting = { proof: 'kubelet' } as const
 
 /** Starts an idle instance on the node of each letter, one after the other. */
@@ -46,6 +47,14 @@ async function survives(fleet: StoredFleet, node: string): Promise<void> {
   fleet.loseNode(node)
   await makesProgress(fleet, ROW, { instances: fleet.wanted, isDurable: true, starts: true })
   fleet.hasHadEnsembles(ROW, 1)
+}
+
+/** For five seconds. A follower that forwards writes is never silent. */
+async function keepWriting(fleet: StoredFleet, instances: readonly Instance[]): Promise<void> {
+  for (let round = 0; round < 25; round++) {
+    void Promise.allSettled(instances.map(({ zk }) => zk!.create('/busy-', '', { sequential: true })))
+    await fleet.pass(200)
+  }
 }
 
 /** Replaces the instances, oldest first, by ones on these nodes. Returns the numbers of voters that the list has had. */
@@ -222,7 +231,9 @@ export const nodeStories: readonly ProgressStory[] = [
   ...(['follower', 'leader'] as const).map(role => ({
     name: `P17: on two nodes a busy ${role} that is cut off in one direction loses the tie-break`,
     setting,
-    mutants: [{ file: TIE_BREAKER, from: 'suspects && reachesObserver', to: role === 'leader' ? 'suspects' : 'false' }],
+    mutants: [
+      role === 'leader' ? WITHOUT_QUERY : { file: TIE_BREAKER, from: '!quorum.isQuorum(trusting)', to: 'false' },
+    ],
     async play(fleet: StoredFleet) {
       const [leader, follower, standby] = await startOn(fleet, 'aba')
       const [victim, other] = role === 'leader' ? [leader!, follower!] : [follower!, leader!]
@@ -230,13 +241,40 @@ export const nodeStories: readonly ProgressStory[] = [
       fleet.failStore(() => ({ effectMs: answerMs, answerMs }), other)
       // Either way the leader hears the follower, and the follower hears nothing.
       fleet.cut(role === 'leader' ? 'outbound' : 'inbound', [victim])
-      for (let round = 0; round < 25; round++) {
-        void Promise.allSettled([victim, other].map(({ zk }) => zk!.create('/busy-', '', { sequential: true })))
-        await fleet.pass(200)
-      }
+      await keepWriting(fleet, [victim, other])
       await makesProgress(fleet, ROW, { instances: [other, standby!], isDurable: true })
     },
   })),
+  {
+    name: 'P17: a leader that only receives claims no tie-break, though its idle observer suspects nothing yet',
+    setting,
+    mutants: [WITHOUT_QUERY],
+    async play(fleet) {
+      const [leader, follower, observer] = await startOn(fleet, 'aba')
+      const { id, address } = observer!.machine.host!.core.status.list.members.at(-1)!
+      void leader!.zk!.reconfigure({ join: { [id]: { address, role: 'observer' } } }).catch(fleet.verdict.fail)
+      await fleet.pass(3000)
+      fleet.failStore(() => ({ effectMs: 200, answerMs: 200 }), follower)
+      fleet.cut('outbound', [leader!])
+      await keepWriting(fleet, [follower!])
+      await makesProgress(fleet, ROW, { instances: [follower!, observer!], isDurable: true })
+    },
+  },
+  {
+    name: "P17: when the leader's node cannot send to the node of most instances, those go on",
+    setting,
+    mutants: [{ file: TIE_BREAKER, from: 'Math.floor(observers.length / 2) + 1', to: '1' }],
+    async play(fleet) {
+      const instances = await startOn(fleet, 'ababb')
+      const on = (node: string) => instances.filter(each => fleet.nodeOf(each) === node)
+      fleet.failStore(() => ({ effectMs: 200, answerMs: 200 }), instances[1])
+      fleet.trouble('node a cannot send to node b')
+      for (const from of on('a'))
+        for (const to of on('b')) fleet.ensemble.network.block(from.machine.addressNumber, to.machine.addressNumber)
+      await keepWriting(fleet, [instances[1]!])
+      await makesProgress(fleet, ROW, { instances: on('b'), isDurable: true })
+    },
+  },
   {
     name: 'P17: the option voters of any instance wins, and a fleet that then waits for a node names it',
     setting,
