@@ -271,6 +271,9 @@ export const nodeStories: readonly ProgressStory[] = [
       fleet.trouble('node a cannot send to node b')
       for (const from of on('a'))
         for (const to of on('b')) fleet.ensemble.network.block(from.machine.addressNumber, to.machine.addressNumber)
+      // The standbys behind the cut count although their links are gone.
+      for (const { machine } of instances.slice(3))
+        fleet.ensemble.network.reset(instances[0]!.machine.addressNumber, machine.addressNumber, 0)
       await keepWriting(fleet, [instances[1]!])
       await makesProgress(fleet, ROW, { instances: on('b'), isDurable: true })
     },
