@@ -32,6 +32,7 @@ export interface Container {
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
   readonly readinessProbe: Probe
   readonly livenessProbe: Probe
+  readonly startupProbe?: Probe
   readonly lifecycle?: { readonly preStop: { readonly sleep: { readonly seconds: number } } }
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }

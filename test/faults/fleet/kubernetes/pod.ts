@@ -1,6 +1,6 @@
 /**
  * The container of one pod, as a process in a network namespace: started, probed, restarted and stopped.
- * The trial fails at a failed liveness probe, an exceeded grace period, or an exit that the test has not caused.
+ * The trial fails at a failed startup or liveness probe, an exceeded grace period, or an exit that no test has caused.
  */
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'
@@ -112,16 +112,14 @@ export class Pod {
   }
 
   #start(): Instance {
-    const { image, command, readinessProbe, livenessProbe } = this.#container
+    const { image, command } = this.#container
     const isBroken = image === BROKEN_IMAGE
     const launch = this.#launch(installed(command).toSpliced(1, 0, ...(isBroken ? BREAK : [])))
     const run: Run = { startedAt: new Date().toISOString() }
     const instance = this.#trial.start(this.#runtime(launch, image))
     this.#runs.push(run)
     instance.ending = isBroken
-    const demandAlive = (alive: boolean) => ok(alive, `the liveness probe of ${this.name} failed`)
-    this.#trial.background(this.#probe(instance, readinessProbe, ready => this.#setReady(ready)))
-    this.#trial.background(this.#probe(instance, livenessProbe, demandAlive))
+    this.#trial.background(this.#runProbes(instance))
     this.#trial.background(instance.ended.then(({ code }) => this.#restart(run, code ?? 137)))
     return instance
   }
@@ -165,10 +163,21 @@ export class Pod {
     return found
   }
 
-  async #probe(instance: Instance, probe: Probe, report: (passed: boolean) => void): Promise<void> {
+  /** As in a kubelet, the other probes begin only when the startup probe has passed. */
+  async #runProbes(instance: Instance): Promise<void> {
+    const { startupProbe, readinessProbe, livenessProbe } = this.#container
+    const demand = (kind: string) => (passed: boolean) => ok(passed, `the ${kind} probe of ${this.name} failed`)
+    if (startupProbe !== undefined) await this.#probe(instance, startupProbe, demand('startup'), true)
+    await Promise.all([
+      this.#probe(instance, readinessProbe, ready => this.#setReady(ready)),
+      this.#probe(instance, livenessProbe, demand('liveness')),
+    ])
+  }
+
+  async #probe(instance: Instance, probe: Probe, report: (passed: boolean) => void, once = false): Promise<void> {
     for (let failures = 0; ; await pause(probe.periodSeconds * 1000)) {
       const [{ status }] = await Promise.allSettled([this.#ask(instance, probe)])
-      if (instance.ending) return
+      if (instance.ending || (once && status === 'fulfilled')) return
       failures = status === 'fulfilled' ? 0 : failures + 1
       if (failures === 0 || failures >= probe.failureThreshold) report(failures === 0)
     }
