@@ -1,4 +1,5 @@
 /** Each kind of grant, shared by services in Python (kazoo), Java (Curator) and Node.js (vivarium). K3, K4. */
+import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable } from 'rxjs'
@@ -133,14 +134,22 @@ describe('kazoo, Curator and vivarium', function () {
     await served(ROUNDS, inside => inside.length <= PERMITS)
   })
 
-  it('hold all permits at once, and the last one waits @long', async () => {
-    start({ kind: 'semaphore', path: '/limits/b', holdMs: FOR_GOOD })
-    const semaphore = new Semaphore(zk, '/limits/b', { permits: PERMITS })
-    const holders = await untilEntered(ledger, PERMITS)
-    const waiters = await lined(semaphore.waiters$, NAMES.length - PERMITS)
-    expect([...holders, ...waiters.map(({ name }) => name)]).to.have.members(NAMES)
-    expect(await semaphore.tryAcquire()).to.equal(undefined)
-  })
+  for (const last of NAMES) {
+    it(`hold all permits at once, and ${last} waits as the last one @long`, async () => {
+      const turns = { kind: 'semaphore', path: `/limits/${last}`, holdMs: FOR_GOOD } as const
+      const semaphore = new Semaphore(zk, turns.path, { permits: PERMITS })
+      const others = NAMES.filter(name => name !== last)
+      start(turns, others)
+      expect(await untilEntered(ledger, PERMITS)).to.have.members(others)
+      await lined(semaphore.waiters$, 0)
+      start(turns, [last])
+      const [waiter] = await lined(semaphore.waiters$, 1)
+      // Curator waits under the address of its host. kazoo encodes its name twice while it waits.
+      if (last === 'curator') expect(waiter!.name).to.satisfy(isIP)
+      else expect(waiter!.name).to.equal(last === 'kazoo' ? "b'kazoo'" : last)
+      expect(await semaphore.tryAcquire()).to.equal(undefined)
+    })
+  }
 
   it('share a queue whose worker takes batches and returns items', async () => {
     const queue = new Queue(zk.withCodec(text), '/queues/batches')
