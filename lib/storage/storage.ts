@@ -153,7 +153,10 @@ export interface Storage {
   freeBytes?(): Promise<number>
   /** Size in bytes of the volume of the data, for the default of `diskFreeBytesMin`. */
   volumeBytes?(): Promise<number>
-  /** Called once a second while the disk is low. The storage frees what it can, in the background. Never throws. */
+  /**
+   * Called once a second while the disk is low, and once after that.
+   * The storage frees what it can, in the background. Never throws.
+   */
   reclaimSpace?(): void
   /** Bytes that tree and log take on disk. Left out by a store that has no disk. */
   sizes?(): Promise<StorageSizes>

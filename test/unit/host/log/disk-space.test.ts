@@ -53,10 +53,11 @@ describe('disk space', () => {
     expect(clock.pending, 'timers left').to.equal(0)
   })
 
-  it('asks the storage to free space for as long as the disk is low', async () => {
+  it('asks the storage to free space for as long as the disk is low, and once after that', async () => {
     await space.start()
-    for (free of [99, 99, 1000]) await look()
-    expect(reclaims).to.equal(2)
+    const counts: number[] = []
+    for (free of [1000, 99, 99, 1000, 1000]) counts.push(await look().then(() => reclaims))
+    expect(counts).to.deep.equal([0, 1, 2, 3, 3])
   })
 
   it('D7: notifies the core once when space is low, even at the start', async () => {
