@@ -22,4 +22,8 @@ describe('npm scripts and suites', () => {
     expect(inJobs).to.include('test')
     expect(inJobs).to.have.members(namesIn(gate, /^ {2}"\$1" \w+ (\w+)/gm))
   })
+
+  it('run the everyday tests on Node.js 24 too', () => {
+    expect(read('.github/workflows/ci.yml')).to.match(/image: node:24\b.*\n( {4}.*\n)* {6}- run: npm test\n/)
+  })
 })
