@@ -1,7 +1,10 @@
 /** The public API is what the checked-in report says, and it agrees with itself. */
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
+import { builtFile, root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.js'
 
 const NEVER_UNDEFINED = [
@@ -46,5 +49,20 @@ describe('the report of the public API', function () {
         .map(([, name]) => `${type}.${name}`),
     )
     expect(strict).to.deep.equal(NEVER_UNDEFINED)
+  })
+})
+
+describe('npm run api:report', function () {
+  this.timeout(60_000)
+
+  it('names the command that installs a missing API Extractor', () => {
+    const copy = join(testFolder(), 'main.mts')
+    copyFileSync(new URL('main.ts', import.meta.url), copy)
+    const { status, stderr } = spawnSync(process.execPath, ['--import', 'tsx/esm', copy], {
+      cwd: root,
+      encoding: 'utf8',
+    })
+    expect(stderr).to.include('.ci/install tools').and.not.include('    at ')
+    expect(status).to.equal(2)
   })
 })

@@ -96,10 +96,3 @@ function configFor(folder: string): ExtractorConfig {
     },
   })
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const { text, problems } = makeReport()
-  writeFileSync(REPORT_FILE, text)
-  for (const problem of problems) console.error(problem)
-  if (problems.length > 0) process.exitCode = 1
-}
