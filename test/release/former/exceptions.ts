@@ -1,7 +1,7 @@
 /** The former release, and those of its tests that do not run on the present package. Renew both at each release. */
 
-/** Release 0.9. */
-export const FORMER_RELEASE = '629c1598'
+/** Release 0.10. */
+export const FORMER_RELEASE = '835cd43c'
 
 /** The suites of the client and the recipes run over the channel of `start()`. Each further one costs as much. */
 export const CHANNELS = 'thread'
@@ -62,17 +62,9 @@ export const exceptions: readonly Exception[] = [
   },
   {
     reason:
-      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.9 had.",
+      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.10 had.",
     files: ['integration/ensemble/damaged-checkpoint'],
     titles: ['is found when it is read for a lagging member'],
-  },
-  {
-    reason: "It expects the remedy of a stall in the message. The cause's `next` has it.",
-    files: ['integration/process/blocked-loop'],
-  },
-  {
-    reason: 'In a container, its program gets the warning of a store on no volume.',
-    titles: ['docs/guide/crashes.md prints what it shows'],
   },
   {
     reason: 'It is a soak test, which the present tests repeat.',

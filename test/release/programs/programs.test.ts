@@ -19,6 +19,7 @@ const RELEASES = {
   '0.7': '5444456a',
   '0.8': '1dda78e2',
   '0.9': '629c1598',
+  '0.10': '835cd43c',
 }
 
 /** Differences that no working program notices. */

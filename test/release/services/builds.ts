@@ -4,7 +4,15 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { root } from '../../support/built.js'
-import { BUNDLE, RELEASE_0_6, RELEASE_0_7, RELEASE_0_8, RELEASE_0_9, unpack } from '../upgrade/releases.js'
+import {
+  BUNDLE,
+  RELEASE_0_6,
+  RELEASE_0_7,
+  RELEASE_0_8,
+  RELEASE_0_9,
+  RELEASE_0_10,
+  unpack,
+} from '../upgrade/releases.js'
 
 export type Build = typeof import('../../../lib/index.js') &
   typeof import('../../../lib/recipes/index.js') &
@@ -16,6 +24,7 @@ export const RELEASES = new Map([
   ['0.7', RELEASE_0_7],
   ['0.8', RELEASE_0_8],
   ['0.9', RELEASE_0_9],
+  ['0.10', RELEASE_0_10],
 ])
 
 /** @param name `present`, a release or a commit */

@@ -10,7 +10,7 @@ import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { eventually } from '../../support/until.js'
-import { buildPackage, hasCommit, RELEASE_0_7, RELEASE_0_8, RELEASE_0_9 } from './releases.js'
+import { buildPackage, hasCommit, RELEASE_0_7, RELEASE_0_8, RELEASE_0_9, RELEASE_0_10 } from './releases.js'
 
 const IDS = [1, 2, 3]
 const FILL_MB = 200
@@ -43,7 +43,7 @@ while (!isStopping) {
 await peer.close()`
 const WROTE = /^wrote \/(\S+)$/
 
-for (const commit of [RELEASE_0_9, RELEASE_0_8, RELEASE_0_7])
+for (const commit of [RELEASE_0_10, RELEASE_0_9, RELEASE_0_8, RELEASE_0_7])
   describe(`processes with data directories, from ${commit} and back`, function () {
     this.timeout(300_000)
     const folder = testFolder()

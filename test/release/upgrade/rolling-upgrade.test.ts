@@ -24,6 +24,7 @@ import {
   RELEASE_0_7,
   RELEASE_0_8,
   RELEASE_0_9,
+  RELEASE_0_10,
   type Release,
 } from './releases.js'
 
@@ -55,7 +56,7 @@ describe('a rolling upgrade', function () {
 
   function from(commit: string, title: string, test: (old: Release) => Promise<void>): void {
     // The gate has the former release, and the last one that a confirmed upgrade shuts out.
-    const isInGate = commit === RELEASE_0_9 || title.endsWith('(B6)')
+    const isInGate = commit === RELEASE_0_10 || title.endsWith('(B6)')
     it(`from ${commit} ${title}${isInGate ? '' : ' @long'}`, async function () {
       if (!hasCommit(commit)) {
         console.log(`      skipped: this copy of the repository does not have the commit ${commit}`)
@@ -71,7 +72,16 @@ describe('a rolling upgrade', function () {
     vivarium([...words.split(' '), '-s', ids.map(id => `127.0.0.1:${ensemble.peer(id).clientPort!.port}`).join()])
   const refusal = (id: number) => ensemble.peer(id).confirmUpgrade().catch(String)
 
-  for (const commit of [RELEASE_0_9, RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_3, RELEASE_0_2])
+  for (const commit of [
+    RELEASE_0_10,
+    RELEASE_0_9,
+    RELEASE_0_8,
+    RELEASE_0_7,
+    RELEASE_0_6,
+    RELEASE_0_5,
+    RELEASE_0_3,
+    RELEASE_0_2,
+  ])
     from(commit, 'loses no write, and can be taken back (B5)', async old => {
       await startAll(old)
       await ensemble.roll(IDS, present)
@@ -81,6 +91,7 @@ describe('a rolling upgrade', function () {
     })
 
   for (const commit of [
+    RELEASE_0_10,
     RELEASE_0_9,
     RELEASE_0_8,
     RELEASE_0_7,

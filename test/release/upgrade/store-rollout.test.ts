@@ -20,6 +20,7 @@ import {
   RELEASE_0_7,
   RELEASE_0_8,
   RELEASE_0_9,
+  RELEASE_0_10,
 } from './releases.js'
 
 /** It imports the package in whose folder it runs. */
@@ -47,7 +48,7 @@ await untilShutdown(zk, async signal => {
 })`
 const WROTE = /^wrote (\S+) (\d+) (\d+) (\d+)$/
 
-for (const commit of [RELEASE_0_9, RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
+for (const commit of [RELEASE_0_10, RELEASE_0_9, RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
   describe(`processes with a store, from ${commit} and back`, function () {
     this.timeout(300_000)
     const old = join(testFolder(), commit)
