@@ -96,6 +96,15 @@ export class Links {
     return members.filter(({ id }) => ids.has(id))
   }
 
+  /** Where this peer runs, and each one with which it has or needs a link. Valid once the transport listens. */
+  get locations(): readonly { id: PeerId; node: string | undefined; address: string | undefined }[] {
+    const { known } = this
+    const self = this.#dependencies.options.id
+    const own = { peer: self, address: known.own.address ?? known.listedAddress(self) }
+    const all = [own, ...this.neighbours.state.filter(({ connected, needed }) => connected || needed)]
+    return all.map(({ peer, address }) => ({ id: peer, node: known.entries.get(peer)?.[0]?.node, address }))
+  }
+
   get all(): readonly Link[] {
     return [...this.#links.values()]
   }

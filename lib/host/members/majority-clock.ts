@@ -2,9 +2,9 @@
  * The time of this member: its machine's wall clock, unless most clocks agree on another time (C32).
  * - Linked members exchange their machines' clocks when they link, at a step, and every five minutes, without a timer.
  * - A reading needs a round trip, and counts as the nearest time that this allows. So no delay outvotes a right clock.
- * - A majority needs three clocks. Members on one node, or in one thread, are one clock.
+ * - A majority needs three clocks, and most of those that this member should have. A machine or thread is one clock.
  * - Without a majority of its own links, a member follows a clock that was recently part of one.
- * - An outvoted clock stays outvoted while fewer clocks are left, unless they all contradict the majority's time.
+ * - An outvoted clock stays outvoted while fewer clocks are left, unless they are most and all contradict that time.
  * An offset is a wall clock minus this member's monotonic clock. A step of this machine changes only its own offset.
  */
 import type { Now } from '../../core/input.js'
@@ -14,6 +14,7 @@ import { type Clock, sourceOf } from '../../platform/clock.js'
 import { type ClockFrame, encodeReportFrame, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
 import { StepDetector } from '../clients/corrected-clock.js'
 import type { Link } from '../links/link.js'
+import { type Location, machinesOf } from './machines.js'
 
 type ClockLink = Pick<Link, 'peer' | 'protocolHighest' | 'sendFrame'>
 
@@ -21,7 +22,8 @@ interface MajorityClockDependencies {
   readonly id: PeerId
   readonly clock: Pick<Clock, 'now' | 'wall'>
   readonly links: () => readonly ClockLink[]
-  readonly nodeOf: (peer: PeerId) => string | undefined
+  /** This member, and those with which it has or needs a link. Called only while it has a link. */
+  readonly neighbours: () => readonly Location[]
 }
 
 interface Reading {
@@ -32,6 +34,13 @@ interface Reading {
   inMajority: boolean
 }
 
+interface Clocks {
+  /** The newest reading of each other clock. */
+  readonly others: readonly Reading[]
+  /** The machine of each member that should have given a reading, unless another member there has. */
+  readonly missing: ReadonlyMap<PeerId, string>
+}
+
 /** Clocks agree if they differ by at most this much. */
 const AGREE_MS = 30_000
 const REFRESH_MS = 300_000
@@ -39,6 +48,8 @@ const REFRESH_MS = 300_000
 const ROUND_TRIP_MS_MAX = 5000
 /** For so long a clock still speaks for a majority whose other members have left, as in a restart. */
 const MAJORITY_KEPT_MS = 600_000
+/** A missing clock counts for so long, since a dead member may stay listed. The last majority outlasts that. */
+const AWAITED_MS = MAJORITY_KEPT_MS - REFRESH_MS
 
 const agree = (one: number, other: number): boolean => Math.abs(one - other) <= AGREE_MS
 
@@ -47,6 +58,8 @@ export class MajorityClock {
   readonly #steps: StepDetector
   readonly #readings = new WeakMap<ClockLink, Reading>()
   readonly #repeatedAt = new WeakMap<ClockLink, number>()
+  /** Since when each member's clock is missing from a vote of at least three clocks. */
+  readonly #missingSince = new Map<PeerId, number>()
   /** The last majority that this member has counted itself. */
   #majority: { readonly offsetMs: number; readonly until: number } | undefined
   /** This machine's offset at the last vote. */
@@ -143,23 +156,40 @@ export class MajorityClock {
     return this.#dependencies.links().flatMap(link => this.#readings.get(link) ?? [])
   }
 
-  /** The newest reading of each other node. A member whose node is unknown shares it with no other. */
-  #otherClocks(): Reading[] {
-    const { id, clock, nodeOf } = this.#dependencies
-    const isOther = ({ source }: Reading) => source === undefined || source !== sourceOf(clock)
-    const readings = this.#linked()
-      .filter(isOther)
-      .sort((a, b) => a.at - b.at)
-    const byNode = new Map(readings.map(reading => [nodeOf(reading.peer) ?? reading.source ?? reading.peer, reading]))
-    byNode.delete(nodeOf(id) ?? id)
-    return [...byNode.values()]
+  #clocks(): Clocks {
+    const { id, clock, neighbours } = this.#dependencies
+    const readings = this.#linked().sort((a, b) => a.at - b.at)
+    if (readings.length === 0) return { others: [], missing: new Map() }
+    const machines = machinesOf(neighbours())
+    const byThread = new Map(readings.map(reading => [reading.source ?? reading.peer, reading]))
+    byThread.delete(sourceOf(clock) ?? id)
+    const newest = readings.filter(reading => byThread.get(reading.source ?? reading.peer) === reading)
+    const byMachine = new Map(newest.map(reading => [machines.get(reading.peer), reading]))
+    byMachine.delete(machines.get(id))
+    const heard = new Set([id, ...readings.map(({ peer }) => peer)].map(peer => machines.get(peer)))
+    return { others: [...byMachine.values()], missing: new Map([...machines].filter(([, each]) => !heard.has(each))) }
+  }
+
+  /** With fewer than three clocks, no wait begins. This member may be cut off, and will then link in any order. */
+  #noteMissing({ others, missing }: Clocks, now: number): void {
+    if (others.length === 0) return
+    for (const peer of this.#missingSince.keys()) if (!missing.has(peer)) this.#missingSince.delete(peer)
+    if (others.length < 2) return
+    for (const peer of missing.keys()) if (!this.#missingSince.has(peer)) this.#missingSince.set(peer, now)
+  }
+
+  /** How many clocks this member should have, with its own. */
+  #expected({ others, missing }: Clocks, now: number): number {
+    const awaited = [...missing].filter(([peer]) => now - (this.#missingSince.get(peer) ?? now) < AWAITED_MS)
+    return 1 + others.length + new Set(awaited.map(([, machine]) => machine)).size
   }
 
   #vote(): void {
     const { clock } = this.#dependencies
-    const now = clock.now()
-    const [ownMs, others] = [clock.wall() - now, this.#otherClocks()]
-    const majorityMs = majorityOf([ownMs, ...others.map(({ offsetMs }) => offsetMs)])
+    const [now, clocks] = [clock.now(), this.#clocks()]
+    this.#noteMissing(clocks, now)
+    const [ownMs, { others }, expected] = [clock.wall() - now, clocks, this.#expected(clocks, now)]
+    const majorityMs = majorityOf([ownMs, ...others.map(({ offsetMs }) => offsetMs)], expected)
     if (majorityMs !== undefined) {
       const isFirst = this.#majority === undefined || now >= this.#majority.until
       this.#majority = { offsetMs: majorityMs, until: now + MAJORITY_KEPT_MS }
@@ -168,27 +198,35 @@ export class MajorityClock {
       for (const link of isFirst ? this.#dependencies.links() : [])
         if (!agree(this.#readings.get(link)?.offsetMs ?? majorityMs, majorityMs)) this.#ask(link)
     }
-    const agreedMs = majorityMs ?? others.find(({ inMajority }) => inMajority)?.offsetMs ?? this.#keptMs(ownMs, others)
+    const agreedMs = majorityMs ?? this.#followedMs(others) ?? this.#keptMs(ownMs, others, expected)
     this.#ownMs = ownMs
     if (agreedMs === undefined) this.#correctionMs = undefined
     else this.#correctionMs = agree(ownMs, agreedMs) ? 0 : Math.round(agreedMs - ownMs)
     this.#listener?.(this.#correctionMs ?? 0)
   }
 
+  /** A clock that was recently part of a majority. Its newest reading may be of a member that has just started. */
+  #followedMs(others: readonly Reading[]): number | undefined {
+    const confirmed = this.#linked().filter(({ inMajority }) => inMajority)
+    return others.find(({ offsetMs }) => confirmed.some(each => agree(each.offsetMs, offsetMs)))?.offsetMs
+  }
+
   /** The offset that has outvoted this clock, while it holds. A lone member trusts its clock again once that is set. */
-  #keptMs(ownMs: number, others: readonly Reading[]): number | undefined {
+  #keptMs(ownMs: number, others: readonly Reading[], expected: number): number | undefined {
     if (!this.#correctionMs) return undefined
     const formerMs = this.#ownMs + this.#correctionMs
-    if (others.length > 0) return others.find(({ offsetMs }) => agree(offsetMs, formerMs))?.offsetMs
+    const agreeing = others.find(({ offsetMs }) => agree(offsetMs, formerMs))
+    if (agreeing !== undefined) return agreeing.offsetMs
+    if (others.length > 0 && 2 * (1 + others.length) > expected) return undefined
     return agree(ownMs, this.#ownMs) ? formerMs : undefined
   }
 }
 
-/** The median, if most offsets agree with it. */
-function majorityOf(offsets: number[]): number | undefined {
+/** The median, if most of the expected clocks agree with it. */
+function majorityOf(offsets: number[], expected: number): number | undefined {
   if (offsets.length < 3) return undefined
   const median = offsets.sort((a, b) => a - b)[offsets.length >> 1]!
-  return 2 * offsets.filter(each => agree(each, median)).length > offsets.length ? median : undefined
+  return 2 * offsets.filter(each => agree(each, median)).length > expected ? median : undefined
 }
 
 function describe(aheadMs: number): string {

@@ -35,6 +35,8 @@ export interface VirtualEnsembleOptions {
   /** @default 0 */
   readonly splitProbability?: number
   readonly pace?: (peer: PeerId, random: SeededRandom) => Pace
+  /** The host in a peer's listed address. By default an address has none. */
+  readonly host?: (peer: PeerId) => string
   /** Options of every peer. */
   readonly peer?: Partial<PeerOptions> & LogRetention
   /** Options of one peer. They override `peer`. */
@@ -76,8 +78,9 @@ export class VirtualEnsemble {
     })
     const ids = Array.from({ length: voters + observers }, (_, index) => (index + 1) as PeerId)
     this.voters = ids.slice(0, voters)
+    const listed = (id: PeerId) => (options.host === undefined ? addressOf(id) : `memory://${options.host(id)}:${id}`)
     const members = Object.fromEntries(
-      ids.map(id => [id, id <= voters ? addressOf(id) : { address: addressOf(id), role: 'observer' as const }]),
+      ids.map(id => [id, id <= voters ? listed(id) : { address: listed(id), role: 'observer' as const }]),
     )
     for (const id of ids) this.#lists.set(id, members)
     this.peers = new Map(ids.map(id => [id, this.#makePeer(id)]))

@@ -13,7 +13,8 @@ export interface Listener {
   readonly isAuthenticated?: boolean
 }
 
-const ADDRESS = /^memory:\/\/(\d{1,4})$/
+/** The number alone decides where a dial arrives. */
+const ADDRESS = /^memory:\/\/(?:[\w.-]+:)?(\d{1,4})$/
 
 export const addressOf = (peer: PeerId): string => `memory://${peer}`
 

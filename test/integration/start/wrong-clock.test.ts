@@ -17,7 +17,7 @@ describe('processes of start() of which one has a wrong clock', function () {
   const programs: RunningProgram[] = []
   afterEach(() => Promise.all(programs.splice(0).map(program => program.kill())))
 
-  async function member(folder: string, port: number, aheadMs: number, node: string) {
+  async function member(folder: string, port: number, aheadMs: number, node: string | undefined) {
     builtFile('lib', 'index.js')
     const file = join(folder, `clock-${port}`)
     const setClock = (ms: number): void => {
@@ -31,7 +31,7 @@ describe('processes of start() of which one has a wrong clock', function () {
       VIVARIUM_SECRET: 'sixteen bytes or more',
       VIVARIUM_ADDRESS: '127.0.0.1',
       VIVARIUM_PEER_PORT: `${port}`,
-      VIVARIUM_NODE: node,
+      ...(node !== undefined && { VIVARIUM_NODE: node }),
       // The default thread would not run the preload.
       VIVARIUM_THREAD: '1',
     }
@@ -50,7 +50,7 @@ describe('processes of start() of which one has a wrong clock', function () {
 
   async function fleet(aheadMs: readonly number[], nodes: string) {
     const [folder, ports] = [testFolder(), await freePorts(3)]
-    const open = (at: number) => member(folder, ports[at]!, aheadMs[at]!, nodes[at]!)
+    const open = (at: number) => member(folder, ports[at]!, aheadMs[at]!, nodes[at])
     const all = [await open(0), ...(await Promise.all([open(1), open(2)]))] as const
     for (const each of all) await eventually(async () => expect((await each.set('live')).links).to.equal(3))
     return all
@@ -72,10 +72,11 @@ describe('processes of start() of which one has a wrong clock', function () {
     expect(await second.set('live')).to.have.keys('keys', 'hoursOff', 'role', 'thread', 'links')
   })
 
-  it('C32: lets no two members of one node outvote the third @long', async () => {
-    const [first] = await fleet([0, 2 * HOUR, 2 * HOUR], 'abb')
-    const answer = await first.set('live')
-    expect(answer).to.deep.include({ keys: ['live'], hoursOff: 0 })
-    expect(answer.warning).to.include('No majority')
-  })
+  for (const [what, nodes] of Object.entries({ node: 'abb', host: '' }))
+    it(`C32: lets no two members of one ${what} outvote the third @long`, async () => {
+      const [first] = await fleet([0, 2 * HOUR, 2 * HOUR], nodes)
+      const answer = await first.set('live')
+      expect(answer).to.deep.include({ keys: ['live'], hoursOff: 0 })
+      expect(answer.warning).to.include('No majority')
+    })
 })

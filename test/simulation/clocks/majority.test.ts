@@ -104,6 +104,29 @@ describe('the time of a member', function () {
         expect([script.peer(3).host!.links.all.length, errors()]).to.deep.equal([1, [0, 0, 0]])
       })
 
+    it('C32: is right at any step after most listed members have died', async () => {
+      await begin([0, 0, 0, 0, 0, 0, 0], { voters: 3, observers: 4 })
+      for (const id of [4, 5, 6, 7]) script.peer(id).crash(false)
+      for (let minute = 0; minute < 22; minute++) {
+        await script.pass(MINUTE - 1000)
+        step(2 * HOUR, 3)
+        await script.pass(500)
+        expect(errors(), `in minute ${minute}`).to.deep.equal([0, 0, 0])
+        step(-2 * HOUR, 3)
+        await script.pass(500)
+      }
+    })
+
+    it('is right within ten minutes of a stop of all, if most listed members stay away', async () => {
+      await begin([0, 0, 2 * HOUR, 0, 0], { voters: 3, observers: 2 })
+      for (const peer of script.peers) peer.crash(false)
+      await script.of(Promise.all([1, 2, 3].map(id => script.peer(id).start())))
+      await script.serving()
+      expect(reasons(script.peer(3))[0]).to.include('No majority')
+      await script.pass(10 * MINUTE + 2000)
+      expect(errors()).to.deep.equal([0, 0, 0])
+    })
+
     it('deletes no entry if the wrong clock leads for some seconds before the third member starts', async () => {
       await begin([0, 0, 0])
       const open = async (id: number) =>
@@ -181,6 +204,22 @@ describe('the time of a member', function () {
       expect(errors()).to.deep.equal([0, 3600])
       expect(reasons(script.peer(1))[0]).to.include('the clock of peer 1 is 3600 s behind that of peer 2. No majority')
       expect(reasons(script.peer(2))[0]).to.include('the clock of peer 2 is 3600 s ahead of that of peer 1')
+    })
+
+    it("C32: is the machine's for a right leader beside two members of one wrong machine", async () => {
+      await begin([0, 0, 0], { host: id => (id === 3 ? 'right' : 'wrong') })
+      step(2 * HOUR, 1, 2)
+      await script.pass(MINUTE)
+      expect([errors(), await stampError()]).to.deep.equal([[7200, 7200, 0], 0])
+      expect(reasons(script.peer(3))[0]).to.include('No majority')
+    })
+
+    it('follows a step of the only machine at once, and blames no member', async () => {
+      await begin([0, 0, 0], { host: () => 'one' })
+      step(10 * MINUTE, 1, 2, 3)
+      expect(errors()).to.deep.equal([600, 600, 600])
+      await script.pass(MINUTE)
+      expect([await stampError(), warnings]).to.deep.equal([600, []])
     })
 
     it("is the machine's among three clocks that all differ", async () => {

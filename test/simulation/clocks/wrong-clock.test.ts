@@ -1,8 +1,9 @@
-/** Random runs with one wrong clock, and the mutants of their checker. */
+/** Random runs with wrong clocks, and the mutants of their checker. */
+import { Links } from '../../../lib/host/links/links.js'
 import { MajorityClock } from '../../../lib/host/members/majority-clock.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
 import { type Bug, plays } from '../scripted/played.js'
-import { wrongClockRun } from './wrong-clock.js'
+import { type LAYOUTS, wrongClockRun } from './wrong-clock.js'
 
 const trustsLeader: Bug = {
   name: "txns have the time of the leader's machine",
@@ -22,9 +23,28 @@ const countsNoClock: Bug = {
   apply: () => replaceMethod(MajorityClock.prototype, 'received', () => () => undefined),
 }
 
-async function seeds(first: number, last: number): Promise<void> {
+const changeLocations = (change: (all: Links['locations'], links: Links) => Links['locations']) =>
+  replaceGetter(Links.prototype, 'locations', locations => {
+    return function () {
+      return change(locations.call(this) as Links['locations'], this)
+    }
+  })
+
+const countsMembers: Bug = {
+  name: 'members at one host count as several clocks',
+  rows: ['C32'],
+  apply: () => changeLocations(all => all.map(each => ({ ...each, address: undefined }))),
+}
+
+const countsFirstLinks: Bug = {
+  name: 'most of the linked clocks are a majority',
+  rows: ['C32'],
+  apply: () => changeLocations((all, links) => all.filter(({ id }) => links.neighbours.stateOf(id)?.connected ?? true)),
+}
+
+async function seeds(first: number, last: number, layout: keyof typeof LAYOUTS = 'one wrong member'): Promise<void> {
   for (let seed = first; seed <= last; seed++)
-    await wrongClockRun(seed).catch((error: Error) => {
+    await wrongClockRun(seed, layout).catch((error: Error) => {
       error.message += ` (seed ${seed})`
       throw error
     })
@@ -35,4 +55,11 @@ describe('simulation of a member with a wrong clock', function () {
 
   plays('C32: no entry ends over 30 s early or late, for seeds 1 and 2', () => seeds(1, 2))
   plays('C32: the same for seeds 3 to 40 @long', () => seeds(3, 40), trustsLeader, countsNoClock)
+  for (const [layout, bug] of [
+    ['most members on the wrong machine', countsMembers],
+    ['two wrong machines of five', countsFirstLinks],
+  ] as const) {
+    plays(`C32: the same with ${layout}, for seed 1`, () => seeds(1, 1, layout))
+    plays(`C32: the same with ${layout}, for seeds 2 to 20 @long`, () => seeds(2, 20, layout), bug)
+  }
 })

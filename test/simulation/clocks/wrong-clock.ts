@@ -1,6 +1,7 @@
 /**
- * A random run in which one member's clock is wrong from its start, or steps. That member leads first.
- * Members restart, stall and sleep, one at a time. The checker compares each entry with the true time (C32).
+ * A random run in which a minority of the clocks is wrong from its start, or steps. A member with such a clock leads
+ * first. Members restart, stall, sleep and link again, one at a time. The checker compares each entry with the true
+ * time (C32).
  */
 import { openMap } from '../../../lib/client/shared/open-shared.js'
 import type { Client, SharedMap } from '../../../lib/index.js'
@@ -18,19 +19,29 @@ const ROUNDS = 16
 /** The write was stamped between these two true times. */
 type Written = readonly [from: number, to: number]
 
-export async function wrongClockRun(seed: number): Promise<void> {
+/** The host of each voter, by id from 1. Those in capitals have the same wrong time, as from one time server. */
+export const LAYOUTS = {
+  'one wrong member': ['abC', 'abC', 'abcdE'],
+  'most members on the wrong machine': ['abCCC', 'aabCCCC'],
+  'two wrong machines of five': ['abcDE'],
+} as const
+
+export async function wrongClockRun(seed: number, layout: keyof typeof LAYOUTS): Promise<void> {
   const random = new SeededRandom(seed, 'wrong clock')
-  const voters = random.pick([3, 3, 5])
+  const hosts = random.pick<string>(LAYOUTS[layout])
+  const [voters, host] = [hosts.length, (id: number) => hosts[id - 1]!]
+  const isWrong = (id: number) => host(id) === host(id).toUpperCase()
   const toleratedSign = random.pick([-1, 1])
+  /** Two clocks that are a little wrong can move the median, and their next small error adds to that (C32). */
+  const leastExponent = layout === 'two wrong machines of five' ? 4.5 : 3.5
   /** From 3 s to a year. Errors that are not outvoted have one sign, because opposite ones add up (C32). */
   const drawError = (): number => {
-    const ms = Math.round(10 ** random.between(3.5, random.pick([5, 10.5])))
+    const ms = Math.round(10 ** random.between(leastExponent, random.pick([5, 10.5])))
     return ms * (ms < ERROR_MS_MAX + 1000 ? toleratedSign : random.pick([-1, 1]))
   }
-  const startErrorMs = random.withProbability(0.5) ? drawError() : 0
-  const pace = (id: number) => ({ wallMs: EPOCH_MS + (id === voters ? startErrorMs : 0), sleeps: true })
-  const script = await HostScript.begin({ seed, voters, pace, peer: { tickMs: 2000 } })
-  const wrong = script.peer(voters)
+  let errorMs = random.withProbability(0.5) ? drawError() : 0
+  const pace = (id: number) => ({ wallMs: EPOCH_MS + (isWrong(id) ? errorMs : 0), sleeps: true })
+  const script = await HostScript.begin({ seed, voters, host, pace, peer: { tickMs: 2000 } })
   const members = new Map<VirtualPeer, { zk: Client<string>; map: SharedMap<unknown> }>()
   const entries = new Map<string, Written>()
 
@@ -72,9 +83,12 @@ export async function wrongClockRun(seed: number): Promise<void> {
     entries.set(key, [from, to])
   }
 
+  const setClock = ({ process }: VirtualPeer): void =>
+    process?.stepWall(Math.round(EPOCH_MS + script.time.now() + errorMs - process.clock.wall()))
+
   const step = async (): Promise<void> => {
-    const errorMs = random.withProbability(0.2) ? 0 : drawError()
-    wrong.process?.stepWall(Math.round(EPOCH_MS + script.time.now() + errorMs - wrong.process.clock.wall()))
+    errorMs = random.withProbability(0.2) ? 0 : drawError()
+    for (const peer of script.peers) if (isWrong(peer.id)) setClock(peer)
     check()
   }
 
@@ -86,8 +100,22 @@ export async function wrongClockRun(seed: number): Promise<void> {
     if (random.withProbability(0.5)) await step()
     await write()
     await pass(random.below(30_000))
-    await script.of(peer.start())
+    const started = peer.start()
+    if (isWrong(peer.id)) setClock(peer)
+    await script.of(started)
     await open(peer)
+  }
+
+  /** A member loses its links, and gets those to the wrong clocks back first. */
+  const relink = async (): Promise<void> => {
+    const [{ id }, { network }] = [random.pick(script.peers), script.ensemble]
+    for (const other of script.peers) {
+      network.reset(id, other.id, 0)
+      if (!isWrong(other.id)) network.block(id, other.id)
+    }
+    await pass(2000 + random.below(10_000))
+    script.heal()
+    await pass(5000)
   }
 
   const stall = async (): Promise<void> => {
@@ -100,10 +128,10 @@ export async function wrongClockRun(seed: number): Promise<void> {
   }
 
   for (const peer of script.peers) await open(peer)
-  script.reached('the member with the wrong clock leads', script.leader === wrong)
+  script.reached('the member with the wrong clock leads', isWrong(script.leader.id))
   for (let round = 0; round < ROUNDS; round++) {
     await write()
-    await random.pick([step, step, restart, stall])()
+    await random.pick([step, step, restart, stall, relink])()
     await pass(random.below(20_000))
   }
   await pass(TTL_MS + ERROR_MS_MAX + SWEEP_MS + 1000)
