@@ -107,6 +107,8 @@ export type Input =
   | { readonly kind: 'storageFailed'; readonly code: ErrorCode; readonly reason: string }
   /** Free disk space has fallen below its minimum, or has recovered. While it is low, writes that need space fail. */
   | { readonly kind: 'storageSpace'; readonly low: boolean }
+  /** Files of the data directory are gone, or are back. Meanwhile no restart would find what this peer logs (D16). */
+  | { readonly kind: 'storageMissing'; readonly missing: boolean }
   /** How near the peer's own heap is to its limit. */
   | { readonly kind: 'heapSpace'; readonly level: MemoryLevel }
   /** The room for the tree in the container of this peer, or of the linked member `of`. A link begins as `ample`. */

@@ -365,8 +365,10 @@ export class PeerCore {
       case 'storageFailed':
         return this.#stop({ code: input.code, message: input.reason })
       case 'storageSpace':
-        this.#service.storageLow = input.low
-        this.#roles.health.diskLow = input.low
+      case 'storageMissing':
+        if (input.kind === 'storageSpace') this.#service.storageLow = input.low
+        else this.#service.storageMissing = this.#roles.health.diskMissing = input.missing
+        this.#roles.health.diskLow = this.#service.storageLow || this.#service.storageMissing
         return
       case 'heapSpace':
       case 'containerSpace':

@@ -52,6 +52,8 @@ export class Service {
   readonly sessionAges = new SessionAges()
   /** Disk space is low, so requests that need more are refused. */
   storageLow = false
+  /** The data directory is missing. That counts as low space, and a single voter also refuses deletes. */
+  storageMissing = false
   /** The heap or the container is nearly full, so requests that grow the tree are refused. */
   heapFull = false
   /** Set while this peer leads and serves. */
@@ -65,13 +67,18 @@ export class Service {
     const { self, options, random, access, outbox, state, lockId } = deps
     const storageLow = this.#isLowFor
     const replica = () => state.replica
-    const parts = { self, options, random, access, outbox, replica, storageLow, lockId }
+    const losesWrites = this.#losesWrites
+    const parts = { self, options, random, access, outbox, replica, storageLow, losesWrites, lockId }
     this.clients = new RequestPipeline(parts, deps.now())
     state.ages.noteClock(deps.now())
   }
 
   readonly #isLowFor = (request: Request): boolean =>
-    this.storageLow || (this.heapFull && growsTree(request, this.#deps.state.replica.tree))
+    this.storageLow || this.storageMissing || (this.heapFull && growsTree(request, this.#deps.state.replica.tree))
+
+  /** Beside other voters, deletes go on: a recipe does not repeat a refused release, and its lock would stay taken. */
+  readonly #losesWrites = (): boolean =>
+    this.storageMissing && (this.#leader?.quorum.isQuorum([this.#deps.self]) ?? false)
 
   /** This peer leads and is a quorum by itself: no other peer can have ended a session. */
   get #isAlone(): boolean {
@@ -95,6 +102,7 @@ export class Service {
         answers: this.#answers(leader),
         spans: new TracedRequests({ self, now, put: effect => outbox.put(effect) }),
         storageLow: this.#isLowFor,
+        losesWrites: this.#losesWrites,
         ages: state.ages,
         takesOver: this.#hasServed,
         lowestProtocol: () => links.lowestProtocol(members.inForce.members),

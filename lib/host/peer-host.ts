@@ -169,6 +169,7 @@ export class PeerHost implements StatusSource, FleetHost {
       throw error
     }
     this.#lifecycle.enter('running')
+    this.parts.directory?.start()
     this.parts.audit.started()
     this.push({ kind: 'tick' })
   }
@@ -342,6 +343,7 @@ export class PeerHost implements StatusSource, FleetHost {
   async #release(): Promise<void> {
     this.parts.snapshots.close()
     this.parts.secrets.close()
+    this.parts.directory?.stop()
     const results = await Promise.allSettled([
       ...this.#endpoints.map(endpoint => endpoint.close()),
       this.parts.space.stop(),

@@ -164,6 +164,17 @@ export interface Storage {
   close(): Promise<void>
 }
 
+/** A storage in a directory. It is no part of the public interface. */
+export interface WatchedStorage extends Storage {
+  /**
+   * Says which file was deleted, moved or replaced while the store is open. Rejects if it cannot tell.
+   * - A store whose files were replaced fails all later calls, because the new files may belong to another peer.
+   * - Once the store has failed, the files stay missing.
+   * @param files `log` is cheaper, and may miss all but the file of the next append
+   */
+  findMissing(files: 'log' | 'all'): Promise<string | undefined>
+}
+
 /** The bytes that a storage takes on disk. */
 export interface StorageSizes {
   readonly tree: number

@@ -103,6 +103,13 @@ export function needsSpace(request: Request): boolean {
   return operation.kind === 'write' && operation.needsSpace
 }
 
+const OF_TREE: ReadonlySet<Request['kind']> = new Set(['create', 'delete', 'setData', 'setAcl', 'check', 'multi'])
+
+/** Whether the request is a client's write of znodes, and not one of a session or of the members. */
+export function writesZnodes(request: Request): boolean {
+  return OF_TREE.has(request.kind)
+}
+
 /** The steps write no data, and only to the znode that the last one deletes. So they cost as much as a few deletes. */
 function leavesNothing(steps: readonly MultiStep[]): boolean {
   const last = steps.at(-1)

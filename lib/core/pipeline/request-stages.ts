@@ -18,7 +18,7 @@ import { isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import type { Applied } from '../operations/apply-txn.js'
 import type { Answer } from '../operations/operation.js'
-import { answerRead, isRead, needsSpace } from '../operations/operations.js'
+import { answerRead, isRead, needsSpace, writesZnodes } from '../operations/operations.js'
 import type { Outbox } from '../outbox.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Replica } from '../replica.js'
@@ -38,6 +38,8 @@ export interface StagesDependencies {
   /** The current replica. A snapshot replaces it. */
   readonly replica: () => Replica
   readonly storageLow: (request: Request) => boolean
+  /** This peer is the only voter, and its data directory is missing. */
+  readonly losesWrites: () => boolean
 }
 
 /**
@@ -168,7 +170,9 @@ export class RequestStages {
       if (first?.submitted && first.cxid === proposal.cxid) {
         if (first.cxid !== 0) {
           this.#clients.shift(client)
-          this.#reply(client, first.cxid, response)
+          const isLost = this.#deps.losesWrites() && writesZnodes(first.request)
+          if (isLost) this.#fail(client, first.cxid, 'STORAGE_FAILED', 'unknown')
+          else this.#reply(client, first.cxid, response)
         } else if (proposal.txn.kind === 'createSession') this.#sessionCreated(client, now)
         this.answerReady(client, now, true)
       } else if (client.attached && proposal.cxid !== 0 && closedSession === undefined) {
@@ -300,9 +304,9 @@ export class RequestStages {
     this.#deps.outbox.put({ kind: 'reply', client, cxid, zxid, response })
   }
 
-  /** This peer refuses the request, so it is not applied. */
-  #fail({ client }: AttachedClient, cxid: number, code: ErrorCode): void {
-    this.#deps.outbox.put({ kind: 'fail', client, cxid, code, outcome: 'not-applied' })
+  /** By default this peer refuses the request, so it is not applied. */
+  #fail({ client }: AttachedClient, cxid: number, code: ErrorCode, outcome: 'not-applied' | 'unknown' = 'not-applied') {
+    this.#deps.outbox.put({ kind: 'fail', client, cxid, code, outcome })
   }
 }
 

@@ -9,8 +9,9 @@ import { DecayingTime } from './decaying-time.js'
 const STALL_MS_MAX = 500
 
 export class LocalHealth {
-  /** Free disk space is below its minimum. */
+  /** Free disk space is below its minimum, or the data directory is missing. */
   diskLow = false
+  diskMissing = false
   #heap: MemoryLevel = 'ample'
   #container: MemoryLevel = 'ample'
   /** The hosts exchange these. In the one flag of PROBEACK, a large tree would look like a low disk. */

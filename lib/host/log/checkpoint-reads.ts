@@ -24,6 +24,8 @@ export class DamagedCheckpoint extends ZooKeeperError {}
 interface CheckpointReadsDependencies {
   readonly storage: Pick<Storage, 'readSnapshot'>
   readonly inMemory: boolean
+  /** Files of the data directory are missing, so only the tree in memory is whole (D16). */
+  readonly isMissing?: () => boolean
   readonly replica: () => Replica
   /** Resolves when the current state, or a later one, is durable. */
   readonly checkpoint: () => Promise<void>
@@ -47,10 +49,10 @@ export class CheckpointReads {
    * @param checksItself the reader compares the digest too, and gets no such error
    */
   async readSnapshot({ checksItself = false } = {}): Promise<SnapshotReader> {
-    const { storage, inMemory, input } = this.#dependencies
+    const { storage, inMemory, isMissing, input } = this.#dependencies
     if (inMemory) return storage.readSnapshot()
     const tree = this.#tree
-    const reader = await (tree.isDamaged ? this.#fromMemory() : this.#fromDisk(checksItself))
+    const reader = await (tree.isDamaged || isMissing?.() ? this.#fromMemory() : this.#fromDisk(checksItself))
     const close = (): Promise<void> => {
       // The repair interrupts this peer's clients, so it waits for the end of the read.
       if (tree.isDamaged && tree === this.#tree) input({ kind: 'checkpointDamaged' })

@@ -172,7 +172,7 @@ const handoverReasons = {
 } as const
 
 function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<HealthCause> {
-  const { space, memory, commits, stalls, elections, recentEvents, time } = host.monitors
+  const { space, directory, memory, commits, stalls, elections, recentEvents, time } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
@@ -180,6 +180,7 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
     yield warningCause('disk-full', `the disk is low, writes are refused: ${figures}`)
   }
   if (state === 'running') {
+    if (directory?.cause !== undefined) yield directory.cause
     const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
     if (slow !== undefined) yield slow
     if (memory.cause !== undefined) yield memory.cause
@@ -201,7 +202,8 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
   }
   const { isIneligible, handoverCause = 'slow-log' } = host.core.status
   if (isIneligible) {
-    const why = handoverReasons[handoverCause]
+    const isMissing = handoverCause === 'low-disk' && directory?.cause !== undefined
+    const why = isMissing ? 'its data directory is missing' : handoverReasons[handoverCause]
     yield warningCause('slow-leader', `this peer stepped down because ${why}; it avoids leading for a while`)
   }
   const loadFailure = firstLoadFailure()

@@ -14,6 +14,7 @@ import type { AttachedConsumers } from '../consumers/attached-consumers.js'
 import type { StoreStatus } from '../contracts/store-status.js'
 import type { Lifecycle, LifecycleState } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
+import type { DirectoryWatch } from '../log/directory-watch.js'
 import type { DiskSpace } from '../log/disk-space.js'
 import type { Departures } from '../members/departures.js'
 import type { MajorityClock } from '../members/majority-clock.js'
@@ -131,7 +132,10 @@ export interface StatusReport {
   readonly reconfiguring: boolean
   /** Whether the upgrade to this release is confirmed, and which members hold it back. */
   readonly upgrade: UpgradeReport
-  /** Free disk space is below `diskFreeBytesMin` or memory is nearly full, so writes are refused with STORAGE_LOW. */
+  /**
+   * Writes are refused with STORAGE_LOW: free disk space is below `diskFreeBytesMin`, memory is nearly full, or the data
+   * directory is missing.
+   */
   readonly storageLow: boolean
   /** The longest commit times of the last 10 s: waiting for libuv's pool, and for the disk. */
   readonly commits: CommitTimes
@@ -166,6 +170,7 @@ export interface StatusSource {
   readonly monitors: {
     readonly memory: Pick<MemoryWatch, 'refuses' | 'cause' | 'heap' | 'resident'>
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
+    readonly directory?: Pick<DirectoryWatch, 'cause'> | undefined
     readonly commits: Omit<CommitWatch, 'begin'>
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
     readonly recentEvents: Pick<RecentEvents, 'causes' | 'otherEnsemble'>
@@ -246,7 +251,7 @@ export function briefStatus(
     listChange: alive ? listChangeWait : undefined,
     members: reportMembers(peer, members),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
-    storageLow: alive && (monitors.space.low || monitors.memory.refuses),
+    storageLow: alive && (monitors.space.low || monitors.memory.refuses || monitors.directory?.cause !== undefined),
     autopilot: peer.autopilot,
     clients: peer.clientCount,
   }

@@ -244,12 +244,14 @@ export class ComponentOpener {
   }
 }
 
-export async function closeComponents({ mark, znodeHistory, treeDatabase, directory }: Components): Promise<void> {
+/** @param isReplaced the files at the directory's path are not those of these components */
+export async function closeComponents(components: Components, isReplaced = false): Promise<void> {
+  const { mark, znodeHistory, treeDatabase, directory } = components
   await closeAll([
     () => mark.close(),
     async () => znodeHistory?.close(),
     () => treeDatabase.close(),
-    () => directory.release(),
+    () => directory.release(isReplaced),
   ])
 }
 

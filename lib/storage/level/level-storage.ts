@@ -26,8 +26,8 @@ import {
   type SnapshotHeader,
   type SnapshotInstaller,
   type SnapshotReader,
-  type Storage,
   type StorageSizes,
+  type WatchedStorage,
 } from '../storage.js'
 import type { ZnodeHistory } from '../znode-history.js'
 import { Cleaner } from './cleaner.js'
@@ -35,6 +35,7 @@ import { markRepaired } from './directory/damaged-data.js'
 import { unlessMissing } from './directory/durable-file.js'
 import { hasDynamicConfig, raiseFormat } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
+import { MissingFiles } from './directory/missing-files.js'
 import { ComponentOpener, type Components, closeComponents, type LevelStorageOptions } from './level-components.js'
 import { ForeignDatabase, writeBatch } from './leveldb/database.js'
 import { asStorageError, FailStop } from './leveldb/fail-stop.js'
@@ -47,7 +48,7 @@ export type { LevelStorageOptions }
  * const storage = new LevelStorage({ dataDir: '/var/lib/vivarium', ensemble: 'prod', peer: 1 as PeerId })
  * const { image, suffix } = await storage.open()
  */
-export class LevelStorage implements Storage {
+export class LevelStorage implements WatchedStorage {
   readonly #options: LevelStorageOptions
   readonly #opening: ComponentOpener
   #failStop = new FailStop()
@@ -58,6 +59,8 @@ export class LevelStorage implements Storage {
   /** Serializes the calls on the tree. */
   #treeLock: Promise<unknown> = Promise.resolve()
   #cleaner: Cleaner | undefined
+  #files: MissingFiles | undefined
+  #missing: string | undefined
   #receiving = false
   #closing: Promise<void> | undefined
 
@@ -127,12 +130,15 @@ export class LevelStorage implements Storage {
   }
 
   readNote(name: NoteName): Promise<string | undefined> {
-    return readNote(this.#options.dataDir, name)
+    return readNote(this.#location, name)
   }
 
   async saveNote(name: NoteName, text: string): Promise<void> {
     if (this.#state !== 'new') this.#requireOpen()
-    return this.#track(saveNote(this.#options.dataDir, name, text))
+    // `saveNote` would create a deleted directory again, or write into that of another peer.
+    const missing = this.#state === 'open' ? await this.findMissing('all').catch(() => this.#missing) : undefined
+    if (missing !== undefined) throw new ZooKeeperError('STORAGE_FAILED', missing)
+    return this.#track(saveNote(this.#location, name, text))
   }
 
   checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
@@ -232,13 +238,32 @@ export class LevelStorage implements Storage {
 
   /** Free bytes for an ordinary user, without those reserved for root. */
   async freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.#options.dataDir)
+    const { bavail, bsize } = await statfs(this.#location)
     return bavail * bsize
   }
 
   async volumeBytes(): Promise<number> {
-    const { blocks, bsize } = await statfs(this.#options.dataDir)
+    const { blocks, bsize } = await statfs(this.#location)
     return blocks * bsize
+  }
+
+  async findMissing(files: 'log' | 'all'): Promise<string | undefined> {
+    if (this.#state !== 'open' || (this.#missing !== undefined && this.#failStop.failed)) return this.#missing
+    return this.#track(this.#findMissing(files))
+  }
+
+  async #findMissing(files: 'log' | 'all'): Promise<string | undefined> {
+    if (files === 'log' && this.#missing === undefined && (await this.#files!.hasLogFile())) return this.#missing
+    const found = await this.#files!.find()
+    if (this.#missing !== undefined && this.#failStop.failed) return this.#missing
+    this.#missing = found && `${found.file} ${found.isReplaced ? 'was replaced' : 'is missing'}`
+    if (found?.isReplaced) this.#failStop.fail('checking the data directory', new Error(this.#missing))
+    return this.#missing
+  }
+
+  /** The canonical path, once it is known. `dataDir` may be relative, or a link that is pointed elsewhere later. */
+  get #location(): string {
+    return this.#opening.location ?? this.#options.dataDir
   }
 
   reclaimSpace(): void {
@@ -246,8 +271,7 @@ export class LevelStorage implements Storage {
   }
 
   async sizes(): Promise<StorageSizes> {
-    const location = this.#opening.location ?? this.#options.dataDir
-    const [tree, log] = await Promise.all(['tree', 'log'].map(name => directorySize(path.join(location, name))))
+    const [tree, log] = await Promise.all(['tree', 'log'].map(name => directorySize(path.join(this.#location, name))))
     return { tree: tree!, log: log! }
   }
 
@@ -273,17 +297,22 @@ export class LevelStorage implements Storage {
     const components = this.#components
     if (components === undefined) return
     this.#components = undefined
-    await closeComponents(components)
+    const found = await this.#files?.find().catch(() => undefined)
+    await closeComponents(components, found?.isReplaced === true)
   }
 
   async #recover(): Promise<Recovered> {
     const { components, recovered } = await this.#opening.open(this.#failStop)
     this.#components = components
+    this.#files = new MissingFiles(this.#location, components.directory.log, components.treeDatabase)
+    // A later check makes up for one that fails.
+    await this.#files.find().catch(() => {})
     this.#cleaner = new Cleaner({
       components,
       failStop: this.#failStop,
       withTreeLock: step => this.#withTreeLock(step),
-      isOpen: () => this.#state === 'open' && this.#cleaner !== undefined,
+      // Cleaning needs new files, and would fail a store whose directory is missing.
+      isOpen: () => this.#state === 'open' && this.#cleaner !== undefined && this.#missing === undefined,
       isReceiving: () => this.#receiving,
       compactBytes: this.#options.compactBytes,
     })

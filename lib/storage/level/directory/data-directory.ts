@@ -112,9 +112,10 @@ export class DataDirectory {
     if (await hasEntry(this.location, FIRST_START)) await removeFile(path.join(this.location, FIRST_START))
   }
 
-  async release(): Promise<void> {
+  /** @param isReplaced the directory at this path is another one by now, and so is its owner */
+  async release(isReplaced = false): Promise<void> {
     try {
-      await removeFile(path.join(this.location, 'owner'))
+      if (!isReplaced) await removeFile(path.join(this.location, 'owner'))
     } finally {
       await this.log
         .close()

@@ -43,6 +43,11 @@ export class Database extends LevelWithoutSnapshots {
     }
   }
 
+  /** The number of LevelDB's write-ahead file. During a write or a compaction, there may be a newer one. */
+  get writeAheadNumber(): number {
+    return this.#names!.newest
+  }
+
   /**
    * Runs `write`, a synced write of entries that take `room` bytes of buffer. Once resolved, they survive a power cut.
    * - Writes run one after another.

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
 import { readMemberMetadata } from '../../../../lib/host/links/member-metadata.js'
@@ -26,6 +26,20 @@ describe('the notes of a data directory', () => {
     await storage.beginRepair(new Error('damage'))
     await storage.endRepair()
     expect([await storage.readNote('join'), await storage.readNote('members')]).to.deep.equal(['ä\ncrc32 0\n', 'new'])
+  })
+
+  it('go into the open directory after process.chdir, and do not create a deleted one again', async () => {
+    const before = process.cwd()
+    process.chdir(root)
+    storage = new LevelStorage({ dataDir: 'data', ensemble: 'test', peer: 1 as PeerId })
+    await storage.open().finally(() => process.chdir(before))
+    await storage.saveNote('members', 'text')
+    expect(await readdir(path.join(root, 'data'))).to.include('members.note')
+    await rm(path.join(root, 'data'), { recursive: true })
+    expect([await codeOf(storage.saveNote('members', 'text')), await readdir(root)]).to.deep.equal([
+      'STORAGE_FAILED',
+      [],
+    ])
   })
 
   it('are not written after close', async () => {

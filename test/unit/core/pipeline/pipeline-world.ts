@@ -20,6 +20,7 @@ export class PipelineWorld {
   now: Now = { monotonic: 0, wall: 0 }
   readonly replica = Replica.empty()
   storageLow = false
+  losesWrites = false
   understands = true
   readonly outbox = new Outbox()
   submitted: ForwardedRequest[] = []
@@ -43,6 +44,7 @@ export class PipelineWorld {
         outbox: this.outbox,
         replica: () => this.replica,
         storageLow: () => this.storageLow,
+        losesWrites: () => this.losesWrites,
       },
       this.now,
     )

@@ -53,6 +53,14 @@ describe('a peer whose disk is low', () => {
     expect(world.submitted.map(({ cxid }) => cxid)).to.deep.equal([refused.length + 1])
   })
 
+  it('D16: does not acknowledge a write in flight once the only data directory is missing', () => {
+    const { request, txn } = create('/a')
+    world.ask(2, 1, request)
+    world.losesWrites = true
+    world.apply(session, 1, txn)
+    expect(world.said()).to.deep.equal(['2: 1 STORAGE_FAILED unknown'])
+  })
+
   it('passes on the refusals of the leader in order', () => {
     const [first, second] = ['/a', '/b'].map(path => create(path))
     world.ask(2, 1, first!.request)

@@ -32,6 +32,7 @@ class World {
   /** Undefined when this epoch has no zxids left. */
   next: (() => Zxid | undefined) | undefined
   storageLow = false
+  losesWrites = false
   lowestProtocol = PROTOCOL_HIGHEST
   readonly requests: LeaderRequests
 
@@ -64,6 +65,7 @@ class World {
       access,
       options: protocolOptions(),
       storageLow: () => world.storageLow,
+      losesWrites: () => world.losesWrites,
       spans: new TracedRequests({ self: here, now: () => now, put: effect => void world.spans.push(effect) }),
       ages: new LifetimeAges(replica.tree, 0),
       takesOver: false,
@@ -137,6 +139,15 @@ describe("leader's requests", () => {
     world.storageLow = false
     world.ask(there, 5, create)
     expect(world.proposals.length).to.equal(2)
+  })
+
+  it('D16: refuses deletes too, but takes sessions, while the only data directory is missing', () => {
+    const world = new World()
+    world.losesWrites = true
+    world.createSession()
+    world.apply()
+    world.ask(there, 1, remove)
+    expect(world.answers).to.deep.equal([[there, { kind: 'refused', session, cxid: 1, code: 'STORAGE_LOW' }]])
   })
 
   it('D7: deletes, opens, closes and expires while its disk is low', () => {
