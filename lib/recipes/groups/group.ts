@@ -21,9 +21,10 @@ import {
   contenderName,
   type RecipeOptions,
 } from '../lease/recipe-options.js'
-import type { WaitOptions } from '../lease/scope.js'
+import { type ScopeOptions, type WaitOptions, withLimits } from '../lease/scope.js'
 import { markStale, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
+import { claimName, type NameClaim } from './default-names.js'
 import { PersistentNode } from './persistent-node.js'
 
 /** The details that a member publishes. */
@@ -52,6 +53,8 @@ export interface GroupMember<T> {
 }
 
 const PROFILE: readonly string[] = ['address', 'health', 'data']
+const NAME_TAKEN =
+  'a member of a Group waits to join, because another session has its name. Give each member a name of its own'
 const OPTIONS = { names: ['acl'], related: { call: 'Group.join', names: ['name', ...PROFILE] } }
 
 /** Copies the fields of a profile. Throws BAD_ARGUMENTS for an invalid one. */
@@ -124,8 +127,10 @@ export class Group<T = unknown> {
   /**
    * Resolves when this process is a member. It stays one until `leave()`, or until the client has ended.
    * A name belongs to one session at a time. If another session has it, such as a crashed predecessor's, the call waits
-   * for that session to end. Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with BAD_ARGUMENTS,
-   * CODEC_ERROR, DATA_TOO_LARGE or NO_AUTH. A rejected call leaves no znode behind.
+   * for that session to end, and warns after one and a half session timeouts. If another client of this process has
+   * the default name in this group, this one gets a suffix, as in `web-1:4711-2`.
+   * Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with BAD_ARGUMENTS, CODEC_ERROR, DATA_TOO_LARGE or
+   * NO_AUTH. A rejected call leaves no znode behind.
    *
    * @example await using me = await group.join({ name: 'web-1', address: 'http://10.0.0.7:8080' }, { timeout: 10_000 })
    */
@@ -136,14 +141,36 @@ export class Group<T = unknown> {
     const path = checkedPath('join', joinPath(this.path, name))
     const profile = checkedProfile(me, path)
     const acl = aclOption('join', me) ?? this.#acl
-    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile, { acl }, acl)
+    if (me.name !== undefined) return this.#joinAs(name, profile, acl, options)
+    return withLimits(internalsOf(this.#zk), `waiting for ${path}`, options, async signal => {
+      const claim = await claimName(this.#zk, this.path, name, signal)
+      return this.#joinAs(claim.name, profile, acl, { signal, background: true }, claim)
+    })
+  }
+
+  async #joinAs(
+    name: string,
+    profile: MemberProfile<T>,
+    acl: Acl | undefined,
+    options: ScopeOptions,
+    claim?: NameClaim,
+  ): Promise<Membership<T>> {
+    const [internals, path] = [internalsOf(this.#zk), joinPath(this.path, name)]
+    const taken = (owner: bigint) =>
+      internals.warn(NAME_TAKEN, { path, session: `0x${BigInt.asUintN(64, owner).toString(16)}` })
+    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile, { acl }, acl, taken)
+    if (claim !== undefined) {
+      const next = (isPresent: boolean) => Object.assign(claim, { isPresent })
+      node.present$.subscribe({ next, error: claim.release, complete: claim.release })
+    }
     try {
       await node.present(options)
     } catch (error) {
+      claim?.release()
       node.close().catch(() => undefined)
       throw error
     }
-    return new Membership(name, node, profile, internalsOf(this.#zk))
+    return new Membership(name, node, profile, internals, claim)
   }
 
   /**
@@ -180,6 +207,7 @@ export class Membership<T> implements AsyncDisposable {
   readonly name: string
   readonly #node: PersistentNode<MemberProfile<T>>
   readonly #internals: ClientInternals
+  readonly #claim: NameClaim | undefined
   #profile: MemberProfile<T>
 
   /** @internal Use `Group.join`. */
@@ -188,7 +216,9 @@ export class Membership<T> implements AsyncDisposable {
     node: PersistentNode<MemberProfile<T>>,
     profile: MemberProfile<T>,
     internals: ClientInternals,
+    claim?: NameClaim,
   ) {
+    this.#claim = claim
     this.#internals = internals
     this.name = name
     this.#node = node
@@ -232,7 +262,9 @@ export class Membership<T> implements AsyncDisposable {
    * @example await me.leave({ timeout: 1_000 })
    */
   leave(options?: WaitOptions): Promise<void> {
-    return this.#node.close(limitsIn(this.#internals, 'Membership.leave', options))
+    const limits = limitsIn(this.#internals, 'Membership.leave', options)
+    this.#claim?.release()
+    return this.#node.close(limits)
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -30,6 +30,9 @@ export interface PersistentNodeOptions {
   readonly acl?: Acl | undefined
 }
 
+/** The session of a crashed predecessor outlives its timeout by up to a tick, or by an election. */
+const TAKEN_AFTER_TIMEOUTS = 1.5
+
 /** A value that is not written yet. */
 interface Change<T> {
   value: T | undefined
@@ -53,6 +56,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   readonly #internals: ClientInternals
   readonly #acl: Acl | undefined
   readonly #ancestorsAcl: Acl | undefined
+  readonly #taken: ((owner: bigint) => void) | undefined
   readonly #present = new BehaviorSubject(false)
   readonly #closing = new AbortController()
   readonly #kept: Promise<void>
@@ -61,6 +65,8 @@ export class PersistentNode<T> implements AsyncDisposable {
   #end: unknown
   /** A write was begun, so `close()` must look for the znode. */
   #hasWritten = false
+  /** The last session that `#taken` has reported. */
+  #reported: bigint | undefined
   #wake: () => void = () => undefined
   #closed: Promise<void> | undefined
 
@@ -70,14 +76,23 @@ export class PersistentNode<T> implements AsyncDisposable {
    *
    * @param value must not be changed afterwards, because the znode may be created again. Use `set`.
    * @param ancestorsAcl internal: the option `acl` of a `Group`
+   * @param taken internal: called once for each other session that keeps the znode beyond a session timeout
    */
-  constructor(zk: Client<T>, path: string, value?: T, options: PersistentNodeOptions = {}, ancestorsAcl?: Acl) {
+  constructor(
+    zk: Client<T>,
+    path: string,
+    value?: T,
+    options: PersistentNodeOptions = {},
+    ancestorsAcl?: Acl,
+    taken?: (owner: bigint) => void,
+  ) {
     this.path = checkedPath('PersistentNode', path)
     checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#acl = options.acl
     this.#ancestorsAcl = ancestorsAcl
+    this.#taken = taken
     this.#value = value
     this.#kept = this.#keep().catch((error: unknown) => this.#finish(error))
   }
@@ -271,14 +286,29 @@ export class PersistentNode<T> implements AsyncDisposable {
       watch.add(session.onEnd(gone))
       watch.add(onAbort(signal, over))
       if (signal.aborted || (mine && this.#change !== undefined)) return over()
+      let cancelReport: (() => void) | undefined
+      watch.add(() => cancelReport?.())
       watch.add(
         this.#zk.exists$(this.path).subscribe({
-          next: ({ stat, stale }) =>
-            stale || stat?.ephemeralOwner === owner ? this.#present.next(mine && !stale) : gone(),
+          next: ({ stat, stale }) => {
+            if (!stale && stat?.ephemeralOwner !== owner) return gone()
+            // No session expires during an outage, so that time does not count.
+            if (stale) cancelReport?.()
+            cancelReport = stale || mine ? undefined : (cancelReport ?? this.#reportLater(session, owner))
+            this.#present.next(mine && !stale)
+          },
           error: reject,
           complete: over,
         }),
       )
+    })
+  }
+
+  #reportLater({ timeoutMs }: HeldSession, owner: bigint): (() => void) | undefined {
+    if (this.#taken === undefined || owner === this.#reported) return undefined
+    return this.#internals.clock.schedule(TAKEN_AFTER_TIMEOUTS * timeoutMs, () => {
+      this.#reported = owner
+      this.#taken?.(owner)
     })
   }
 }

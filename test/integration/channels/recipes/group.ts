@@ -122,6 +122,16 @@ export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
     expect(seen.at(-1)!.map(member => member.data)).to.deep.equal(['third'])
   })
 
+  it('has all clients of a process that join without a name, and only the later ones get a suffix', async () => {
+    const groups = await Promise.all([1, 2, 3].map(id => groupOf(id)))
+    const members = await Promise.all(groups.slice(0, 2).map(group => group.join()))
+    members.push(await groups[2]!.join())
+    const { name } = members[0]!
+    expect(name).to.match(new RegExp(`:${process.pid}$`))
+    await bench.until(() => names() === `${name},${name}-2,${name}-3`)
+    await Promise.all(members.map(member => member.leave()))
+  })
+
   it('refuses wrong arguments, and changes nothing', async () => {
     const group = await groupOf(1)
     const me = await group.join({ name: 'a' })
