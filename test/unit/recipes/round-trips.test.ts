@@ -69,6 +69,16 @@ describe('the round trips of a recipe', () => {
       expect([cost.ms / writeMs, cost.txns, cost.calls].map(Math.round)).to.deep.equal([writes, txns, calls])
     })
 
+  it('an item for an idle worker takes 6 txns and 9 calls', async () => {
+    const quiet = new Queue(zk, '/quiet')
+    const stop = new AbortController()
+    const working = quiet.work(nothing, { signal: stop.signal })
+    const cost = await costOf(() => quiet.put(1).then(() => ensemble.advance(100)))
+    stop.abort()
+    await ensemble.run(working)
+    expect([cost.txns, cost.calls].map(Math.round)).to.deep.equal([6, 9])
+  })
+
   it('contenders that race for new folders do not back off', async () => {
     const { ms } = await costOf(() => {
       const folder = newName()

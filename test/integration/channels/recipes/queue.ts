@@ -201,6 +201,17 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     expect(new Set(taken).size).to.equal(values.length)
   })
 
+  it('waits for an item although the folder of its waiters was deleted after the last take', async () => {
+    const [queue, zk] = [await queueAt(1), await bench.client(1)]
+    await queue.put('a')
+    await (await queue.take()).done()
+    await zk.delete('/queues/a/takers')
+    const taking = queue.take()
+    await bench.settle()
+    await queue.put('b')
+    expect((await taking).value).to.equal('b')
+  })
+
   it("shares a queue that kazoo's LockingQueue has created", async () => {
     const zk = await bench.client(1, { codec: json })
     await zk.create('/queues/a/taken', undefined, { parents: true })
