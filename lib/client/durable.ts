@@ -1,8 +1,11 @@
 /** `durable()` is a function and no method, so that an application's own implementation of `Client` stays complete. */
 import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.js'
+import { isObservableWork, NOT_SUBSCRIBED } from '../platform/returned-work.js'
 import type { Client } from './client.js'
 import { internalsOf } from './session/client-internals.js'
 import type { CallOptions } from './values/client-options.js'
+
+const warned = new WeakSet<object>()
 
 /**
  * Calls `work`, and resolves with its result when all that this client has written and read since its start would
@@ -36,14 +39,20 @@ export async function durable(
   workOrOptions: (() => unknown) | CallOptions = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  const { durability } = internalsOf(zk)
+  const internals = internalsOf(zk)
+  const { durability } = internals
   const confirmed =
     typeof workOrOptions === 'function'
       ? durability?.ofWork?.(workOrOptions, options)
       : durability?.ofOwnWrites(workOrOptions)
   if (confirmed === undefined)
     throw new ZooKeeperError('UNIMPLEMENTED', 'durable: the client comes from an earlier release of vivarium')
-  return await confirmed
+  const result = await confirmed
+  if (isObservableWork(result) && !warned.has(internals)) {
+    warned.add(internals)
+    internals.warn(`the function of durable ${NOT_SUBSCRIBED}`, {})
+  }
+  return result
 }
 
 /** An operator waits this long for the store. */

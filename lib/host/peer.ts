@@ -25,6 +25,7 @@ import type { Certificates } from '../platform/auth/client-tls.js'
 import { rethrowWithCallers } from '../platform/caller.js'
 import { limitsIn } from '../platform/ignored-options.js'
 import { fillKnownClass } from '../platform/known-class.js'
+import { guardLogger, LOGGER } from '../platform/logger.js'
 import { awaitUntilLimit, waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
 import { type BackupOptions, type BackupStream, streamBackup } from './backup/take-backup.js'
@@ -80,6 +81,7 @@ export class OpenedPeer extends PeerClass {
     super()
     this.#peer = peer
     this.#options = options
+    Object.defineProperty(this, LOGGER, { value: guardLogger(options.logger, {}, () => undefined) })
     this.view = peer.view
     offerInspection(this, question => peer.inspect(question), peer.reports)
     this.#id = peer.reported().id

@@ -4,7 +4,8 @@
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
 import { ZooKeeperError } from '../model/errors.js'
-import { currentContext, onRejection } from './async-context.js'
+import { currentContext } from './async-context.js'
+import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.js'
 
 /** The values that come with a log message, by name. */
 export type LogFields = Readonly<Record<string, unknown>>
@@ -25,6 +26,9 @@ export interface Logger {
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const
 /** The severity of a log message. */
 export type LogLevel = (typeof logLevels)[number]
+
+/** The key of a peer's guarded logger. It is registered, so another copy of this package finds it too. */
+export const LOGGER = Symbol.for('vivarium.logger')
 
 /** Writes nothing; the default. */
 export const silentLogger: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} })
@@ -91,12 +95,13 @@ export function guardLogger(given: Logger, common: LogFields, failed: (error: un
   // A pino instance has the methods of a Logger, but drops the fields that follow a message.
   const logger = Symbol.for('pino.serializers') in given ? pinoLogger(given as unknown as PinoLike) : given
   const inContext = currentContext()
+  const notSubscribed = (): void => failed(new ZooKeeperError('BAD_OPTIONS', `the logger ${NOT_SUBSCRIBED}`))
   const guard =
     (level: LogLevel) =>
     (message: string, fields?: LogFields): void => {
       try {
         const written = inContext(() => logger[level](message, withVisibleErrors({ ...common, ...fields })))
-        onRejection(written, failed)
+        checkUnawaited(written, failed, notSubscribed)
       } catch (error) {
         failed(error)
       }

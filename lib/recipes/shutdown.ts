@@ -3,9 +3,12 @@
  * - No error is dropped before a signal. After it, only the errors that stopping causes are.
  * - The calls for one peer or client share one shutdown, so none of them closes it under another.
  */
+import { findInternals } from '../client/session/client-internals.js'
 import { badArguments } from '../client/values/client-options.js'
 import { type ErrorCode, hasCode } from '../model/errors.js'
 import { STOP_WORK_MS } from '../model/timing.js'
+import { LOGGER, type Logger } from '../platform/logger.js'
+import { isPromiseList, isUnfinished } from '../platform/returned-work.js'
 import { SHUTDOWN, Shutdown, type Work } from '../platform/shutdown.js'
 import { checkNames } from './lease/recipe-options.js'
 import { checkWait } from './lease/scope.js'
@@ -25,6 +28,7 @@ export interface Closable {
 const STOP_CODES: readonly ErrorCode[] = ['ABORTED', 'CLOSED', 'LEASE_LOST', 'SESSION_EXPIRED', 'CONNECTION_LOSS']
 
 const shutdowns = new WeakMap<Closable, Shutdown>()
+const warned = new WeakSet<Closable>()
 let calls = 0
 
 /**
@@ -36,6 +40,7 @@ let calls = 0
  * Rejects with every other error of `work` and of `close`, and with BAD_ARGUMENTS.
  *
  * - After the signal it ignores `AbortError`, ABORTED, CLOSED, LEASE_LOST, SESSION_EXPIRED and CONNECTION_LOSS.
+ * - An observable is returned as it is, with a warning. Return `lastValueFrom` or `forEach` of it.
  * - Several calls may share a client or peer. It closes after the last one, or after the longest `timeout`.
  * - An HTTP/1 server that closes meanwhile answers with `Connection: close`. Its idle connections close after 250 ms
  *   without a request, so a proxy's request in transit is still answered.
@@ -60,7 +65,9 @@ export async function untilShutdown<R>(
     const result = work(shutdown.signal)
     const activity = activityOf(result)
     if (activity !== undefined) call.idleAfter = (withinMs = 0) => activity.idleAfter(withinMs)
-    return await result
+    const value = await result
+    if (isUnfinished(value)) warnOfUnfinished(peerOrClient, value)
+    return value
   }
   Object.defineProperty(run, 'name', { value: name })
   shutdown.enter(call)
@@ -72,6 +79,18 @@ export async function untilShutdown<R>(
   } finally {
     await shutdown.leave(call)
   }
+}
+
+/** The caller gets the result, and may have meant that. So it only warns. */
+function warnOfUnfinished(target: Closable, result: unknown): void {
+  const remedy = isPromiseList(result)
+    ? 'a list of promises, which a stop does not wait for. Return Promise.all(list)'
+    : 'a stream, which it neither subscribes to nor waits for. Return a promise, such as stream$.forEach(handle)'
+  const message = `the function of untilShutdown has returned ${remedy}`
+  if (warned.has(target)) return
+  warned.add(target)
+  const log = findInternals(target) ?? (target as { readonly [LOGGER]?: Logger })[LOGGER]
+  log?.warn(message, {})
 }
 
 function shutdownOf(target: Closable & { readonly [SHUTDOWN]?: Shutdown }): Shutdown {

@@ -61,7 +61,7 @@ export const layers: readonly Layer[] = [
     reason: 'loads a dependency at its first use',
   },
 
-  { name: 'platform', may: ['node:async_hooks'], mayAsType: ['platform/system'] },
+  { name: 'platform', may: ['node:async_hooks'], mayAsType: ['platform/system', 'rxjs'] },
   {
     name: 'platform/system',
     files: ['clock', 'random', 'pool-sampler', 'process-facts'].map(name => `lib/platform/${name}.ts`),
@@ -215,12 +215,13 @@ export const layers: readonly Layer[] = [
       'rxjs',
       'node:async_hooks',
       'node:crypto',
+      'node:events',
       'node:os',
     ],
     mayAsType: ['platform/system'],
     reason:
       'node:async_hooks: a request knows its handler; node:crypto: the znode of a key is named by a hash; ' +
-      'node:os: a contender is named after its host',
+      'node:os: a contender is named after its host; node:events: lead counts the listeners of its signal',
   },
   {
     name: 'recipes/sockets',

@@ -73,6 +73,10 @@ export const diagrams: Readonly<Record<string, Diagram>> = {
     },
     completes: true,
   },
+  lead: {
+    happens: ['A leads', 'A cut off', 'A: lease lost', 'B leads', 'A is back', 'B stops', 'A leads'],
+    streams: { 'lead$ in A': ['0', '1', '', '', '', '', '0'], 'lead$ in B': ['', '', '', '0', '1'] },
+  },
   peer: {
     happens: ['subscribe', 'elected: 2', '2 dies', 'elected: 3', '2 is back'],
     streams: {

@@ -5,9 +5,10 @@
  * - The log gets a bounded number of lines, and all calls of a client share one timer.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import { bindContext, isPromise, onRejection } from '../../platform/async-context.js'
+import { currentContext, isPromise } from '../../platform/async-context.js'
 import { FailureLog } from '../../platform/failure-log.js'
 import type { LogFields } from '../../platform/logger.js'
+import { checkUnawaited, NOT_SUBSCRIBED } from '../../platform/returned-work.js'
 import type { ClientInternals } from './client-internals.js'
 
 type Internals = Pick<ClientInternals, 'clock' | 'warn' | 'onClosed'> & Partial<Pick<ClientInternals, 'session'>>
@@ -46,26 +47,33 @@ export function isInterruption(error: unknown, { reason }: AbortSignal): boolean
 export class Callback<Args extends unknown[], R> {
   readonly #log: CallbackLog
   readonly #site: CallbackSite
-  readonly #bound: (...args: Args) => R
+  readonly #callback: (...args: Args) => R
+  readonly #inContext = currentContext()
   readonly #hasOwnLog: boolean
 
   constructor(internals: Internals, site: CallbackSite, callback: (...args: Args) => R) {
     this.#log = callbackLog(internals)
     this.#site = site
-    this.#bound = bindContext(callback)
+    this.#callback = callback
     this.#hasOwnLog = withOwnLog.has(callback)
   }
 
   /** Returns or throws as the function does. Pass an error on to a caller, or else to `failed`. */
   call(...args: Args): R {
-    const result = this.#bound(...args)
+    const result = this.#inContext(this.#callback, ...args)
     // One chain, because V8's asynchronous stack ends at a promise with two handlers. `close()` reads that stack.
     return isPromise(result) ? (result.finally(this.#log.watch(this.#site)) as R) : result
   }
 
+  /** As `call`, for the work that the function has returned, such as an observable. */
+  finish<T>(work: () => Promise<T>): Promise<T> {
+    return this.#inContext(work).finally(this.#log.watch(this.#site))
+  }
+
   /** For a function that is not awaited. Throws as the function does, and logs its rejection. */
   start(...args: Args): void {
-    onRejection(this.call(...args), error => this.failed(error))
+    const notSubscribed = (): void => this.#log.notSubscribed(this.#site)
+    checkUnawaited(this.call(...args), error => this.failed(error), notSubscribed)
   }
 
   /** For a function whose result is not needed. Logs its error or rejection, and never throws. */
@@ -99,6 +107,7 @@ class CallbackLog {
   readonly #internals: Internals
   readonly #lines: FailureLog
   readonly #running = new Set<{ readonly site: CallbackSite; readonly since: number }>()
+  readonly #warned = new Set<string>()
   #cancelCheck: (() => void) | undefined
   #isClosed = false
 
@@ -114,6 +123,17 @@ class CallbackLog {
 
   failed({ what, path }: CallbackSite, error: unknown, fields?: LogFields): void {
     this.#lines.write(`${what} failed`, { path, ...fields, error })
+  }
+
+  /** For a mistake in a program. @param message one of a small set */
+  warnOnce(message: string, fields: LogFields): void {
+    if (this.#warned.has(message)) return
+    this.#warned.add(message)
+    this.#internals.warn(message, fields)
+  }
+
+  notSubscribed({ what, path }: CallbackSite): void {
+    this.warnOnce(`${what} ${NOT_SUBSCRIBED}`, { path })
   }
 
   /** Logs the call if the returned function is not called within `slowMs`. */

@@ -200,9 +200,14 @@ export function chrootOf(client: object): string | undefined {
   return (client as { readonly [CHROOT]?: string })[CHROOT]
 }
 
+/** Undefined if the argument is not a client. */
+export function findInternals(client: object): ClientInternals | undefined {
+  return (client as { readonly [INTERNALS]?: ClientInternals } | null | undefined)?.[INTERNALS]
+}
+
 /** Throws BAD_ARGUMENTS if the argument is not a client. */
 export function internalsOf(client: object): ClientInternals {
-  const internals = (client as { readonly [INTERNALS]?: ClientInternals } | null | undefined)?.[INTERNALS]
+  const internals = findInternals(client)
   if (internals === undefined)
     throw new ZooKeeperError(
       'BAD_ARGUMENTS',

@@ -14,9 +14,10 @@ import { withJsonForm } from '../../model/json-form.js'
 import type { ClientIdentity } from '../../model/messages/response.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { zxidToBigint } from '../../model/zxid.js'
-import { bindContext, onRejection } from '../../platform/async-context.js'
+import { bindContext } from '../../platform/async-context.js'
 import { FailureLog } from '../../platform/failure-log.js'
 import type { Logger } from '../../platform/logger.js'
+import { checkUnawaited, NOT_SUBSCRIBED } from '../../platform/returned-work.js'
 import { queueMicrotask } from '../../platform/timers.js'
 
 /**
@@ -58,9 +59,14 @@ export type AuditListener = (event: AuditEvent) => void
 export function guardAudit(listener: AuditListener, clock: { now(): number }, logger: Logger): AuditListener {
   const log = new FailureLog(clock, (message, fields) => logger.error(message, fields))
   const failed = (error: unknown): void => log.write('the listener of audit events threw', { error })
+  let hasWarned = false
+  const notSubscribed = (): void => {
+    if (!hasWarned) logger.warn(`the listener of audit events ${NOT_SUBSCRIBED}`)
+    hasWarned = true
+  }
   return bindContext(event => {
     try {
-      onRejection(listener(event), failed)
+      checkUnawaited(listener(event), failed, notSubscribed)
     } catch (error) {
       failed(error)
     }

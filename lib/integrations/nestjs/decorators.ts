@@ -44,8 +44,8 @@ const declared = new WeakMap<object, Map<string | symbol, readonly Declaration[]
 
 /**
  * Calls the method in one instance of the fleet each time the cron expression is due. See `Schedule`.
- * An error of the method is logged and kept as the outcome of the run. The boot fails with BAD_ARGUMENTS for a wrong
- * path, expression or option.
+ * An error of the method is logged and kept as the outcome of the run. If it returns an observable, the run lasts until
+ * that completes. The boot fails with BAD_ARGUMENTS for a wrong path, expression or option.
  *
  * It also takes the options of `@Cron`. `name` names the instance, `threshold` has no default, and runs never overlap.
  * Jobs in modules of `LazyModuleLoader` do not run. The boot also fails for two jobs with one path, and for a job in a
@@ -65,6 +65,7 @@ export function FleetCron(path: string, cron: CronTime, options: FleetCronOption
  * Calls the method each time this instance becomes the leader of `path`. See `lead`.
  * - The work must end soon after `lease.signal` has aborted.
  * - If the method returns, the instance stays the leader.
+ * - An observable that it returns is subscribed to for the term, as in `lead$`. A subscription ends with the term.
  * - If it throws, the error is logged, and the instance gives up the leadership. It contends again after a back-off.
  *   That doubles from 1 s up to a minute.
  *
@@ -82,8 +83,8 @@ export function OnLeader(path: string, options: OnLeaderOptions = {}): JobDecora
 
 /**
  * Calls the method with the items of the queue at `path`, in every instance. See `Queue.work`.
- * An item is done when the method returns. If it throws, the error is logged, and the item is redelivered after a
- * back-off. The boot fails with BAD_ARGUMENTS for a wrong path or option.
+ * An item is done when the method returns, or when its observable completes. After an error, which is logged, the item
+ * is redelivered after a back-off. The boot fails with BAD_ARGUMENTS for a wrong path or option.
  *
  * @example
  * \@QueueWorker('/queues/mails', { concurrency: 4 })

@@ -8,6 +8,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { FailureLog } from '../../platform/failure-log.js'
 import type { LogFields, Logger } from '../../platform/logger.js'
 import { isObject } from '../../platform/option-checks.js'
+import { isUnfinished } from '../../platform/returned-work.js'
 import { aborted, pause } from '../../platform/waits.js'
 import type { Lease } from '../../recipes/lease/lease.js'
 import { checkNames } from '../../recipes/lease/recipe-options.js'
@@ -16,6 +17,7 @@ import { lead } from '../../recipes/locks/lead.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import type { QueueItem } from '../../recipes/queue/queue-item.js'
 import { Schedule } from '../../recipes/schedule/schedule.js'
+import { runToEnd, runWhileHeld } from '../../recipes/work/work-result.js'
 import { scheduleArguments } from './cron-options.js'
 import type { FoundJob } from './find-jobs.js'
 
@@ -52,7 +54,8 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
   /** The recipe keeps the error as the outcome of the run or of the delivery. */
   const logged = logsItsErrors(async (argument: { readonly lease: Pick<Lease, 'signal'> }): Promise<void> => {
     try {
-      await call(argument)
+      const result = await call(argument)
+      if (isUnfinished(result)) await runToEnd(result, argument.lease as Lease, path)
     } catch (error) {
       log(error, argument.lease)
       throw error
@@ -72,7 +75,7 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
       checkNames('lead', declaration.options, ['name', 'acl', 'layout'])
       const whileLeading = async (lease: Lease): Promise<void> => {
         try {
-          await call(lease)
+          await runWhileHeld(() => call(lease), lease)
         } catch (error) {
           if (!lease.signal.aborted) throw error
           log(error, lease)

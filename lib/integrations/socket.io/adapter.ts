@@ -100,12 +100,13 @@ export async function createAdapter(
   if (typeof parser?.encode !== 'function' || typeof parser.decode !== 'function')
     throw badArguments('createAdapter: parser must have the functions encode and decode', path)
   const warnings = new RateLimit<Problem>(WARNING_INTERVAL_MS)
+  const listener = { what: 'a listener of Socket.IO', path }
   const shared: Shared = {
     bus: await Bus.open(zk.withCodec(buffers), path, options),
     parser,
     adapters: new Set(),
     inContext: currentContext(),
-    listenerFailed: error => callbackLog(internals).failed({ what: 'a listener of Socket.IO', path }, error),
+    listenerFailed: error => callbackLog(internals).failed(listener, error),
     guardAck(ack) {
       const callback = new Callback(internals, { what: 'the callback of serverSideEmit', path }, ack)
       return (...args) => callback.notify(...args)
@@ -117,7 +118,9 @@ export async function createAdapter(
   }
   // Socket.IO calls it with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
-    superviseListeners(namespace, internals.started, shared.listenerFailed)
+    superviseListeners(namespace, internals.started, shared.listenerFailed, () =>
+      callbackLog(internals).notSubscribed(listener),
+    )
     return new BusAdapter(namespace, shared)
   }
 }

@@ -2,6 +2,7 @@
 import type { Adapter } from 'socket.io-adapter'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { isPromise } from '../../platform/async-context.js'
+import { checkUnawaited } from '../../platform/returned-work.js'
 
 type Emitted = [event: string, ...args: unknown[]]
 type Socket = NodeJS.EventEmitter & { emitReserved(...emitted: Emitted): boolean }
@@ -11,13 +12,16 @@ export function superviseListeners(
   namespace: Adapter['nsp'],
   started: ClientInternals['started'],
   failed: (error: unknown) => void,
+  notSubscribed: () => void,
 ): void {
   /** Returns the promises of the listeners. None rejects. */
   const emit = (emitter: NodeJS.EventEmitter, [event, ...args]: Emitted): Promise<unknown>[] =>
     emitter.rawListeners(event).flatMap(listener => {
       try {
         const result: unknown = listener.apply(emitter, args)
-        return isPromise(result) ? result.catch(failed) : []
+        checkUnawaited(result, failed, notSubscribed)
+        // `checkUnawaited` reports the error.
+        return isPromise(result) ? result.catch(() => undefined) : []
       } catch (error) {
         failed(error)
         return []

@@ -176,11 +176,18 @@ export class Bus<T> implements AsyncDisposable {
    * The keys are split into 64 shares, each with one lease. Handlers run concurrently, also those of one key.
    * When the process of `start()` stops, its keys move first. A share whose handlers do not end stays until they do.
    *
+   * If the handler returns an observable, its last value is the answer. A lost lease and the end of the client
+   * unsubscribe from it. For a list of promises, the answer is the list of their values.
+   *
    * Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with BAD_ARGUMENTS, NO_AUTH or CLOSED.
    *
    * @example await using rooms = await bus.serve('rooms', (id, text, lease) => append(id, text, lease.fence))
    */
-  async serve(service: string, handler: BusHandler<T>, options: ServeOptions = {}): Promise<BusService> {
+  async serve(
+    service: string,
+    handler: (...given: Parameters<BusHandler<T>>) => ReturnType<BusHandler<T | Observable<T> | Observable<void>>>,
+    options: ServeOptions = {},
+  ): Promise<BusService> {
     checkService(service, this.path)
     if (typeof handler !== 'function') throw badArguments('serve: handler must be a function', this.path)
     checkOptions('serve', options, serveChecks, 'BAD_ARGUMENTS')

@@ -4,6 +4,7 @@
  * - A share moves when its handlers and `onRelease` have ended, unless its lease is lost. share.ts drains it.
  * - Every request that a handler has begun is answered before BYE.
  */
+import type { Observable } from 'rxjs'
 import { Callback } from '../../client/session/callback.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
@@ -11,12 +12,14 @@ import { type Codec, tryDecode } from '../../client/values/codec.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Acl } from '../../model/tree/acl.js'
+import { isObservableWork, isUnfinished } from '../../platform/returned-work.js'
 import { aborted, waitFor } from '../../platform/waits.js'
 import { Partition } from '../groups/partition.js'
 import type { Lease } from '../lease/lease.js'
 import { awaitWithin } from '../lease/once.js'
 import { unlessAborted, type WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
+import { runToEnd } from '../work/work-result.js'
 import { servicePath } from './bus-znodes.js'
 import { encodeFrame, type Frame, isCauseCode, payloadOf, ShareState, Type } from './frames.js'
 import { disableContextIfIdle, Handling } from './handling.js'
@@ -34,6 +37,7 @@ export interface ServeOptions extends WaitOptions {
   /**
    * Called when this instance gives up a lease, after its last handler. Save and forget the state of its keys here.
    * The next owner waits for it, for at most 60 s, unless the lease was lost. An error is logged.
+   * An observable that it returns is subscribed to, until that limit or until the bus has closed.
    */
   readonly onRelease?: ((lease: Lease) => unknown) | undefined
 }
@@ -64,7 +68,8 @@ interface Caller {
 }
 
 interface Served<T> {
-  readonly handler: Callback<[Handling, ...Parameters<BusHandler<T>>], ReturnType<BusHandler<T>>>
+  readonly path: string
+  readonly handler: Callback<[Handling, ...Parameters<BusHandler<T>>], unknown>
   readonly shares: Map<number, Share>
   readonly stop: () => Promise<void>
 }
@@ -104,7 +109,7 @@ export class Services<T> implements Protocol {
   /** @param signal limits the wait until this instance takes part */
   async serve(
     service: string,
-    handler: BusHandler<T>,
+    handler: (...given: Parameters<BusHandler<T>>) => unknown,
     options: ServeOptions,
     signal: AbortSignal,
   ): Promise<BusService> {
@@ -114,7 +119,12 @@ export class Services<T> implements Protocol {
     const inHandling: Served<T>['handler'] = new Callback(internals, site('the handler'), (handling, ...given) =>
       handling.run(() => handler(...given)),
     )
-    const onRelease = new Callback(internals, site('onRelease'), async (lease: Lease) => options.onRelease?.(lease))
+    const onRelease = new Callback(internals, site('onRelease'), async (lease: Lease) => {
+      const result = await options.onRelease?.(lease)
+      await (isObservableWork(result)
+        ? this.#afterRelease(result)
+        : runToEnd(result, lease, servicePath(path, service)))
+    })
     const shares = new Map<number, Share>()
     const hold = async (grant: Lease, name: string): Promise<void> => {
       const share = this.#newShare(grant, shareName(service, Number(name)))
@@ -162,7 +172,7 @@ export class Services<T> implements Protocol {
     // The only owner has no successor, so it serves until the application's requests have ended.
     const forgetHandover = internals.started?.beforeStop(handOver, () => shares.size === SHARES)
     const forgetStop = internals.started?.beforeStop(stop, () => true)
-    this.#served.set(service, { handler: inHandling, shares, stop })
+    this.#served.set(service, { path: servicePath(path, service), handler: inHandling, shares, stop })
     await unlessAborted(signal, joined).catch(error => {
       void stop()
       throw error
@@ -234,6 +244,19 @@ export class Services<T> implements Protocol {
     return waitFor(this.#internals.clock, { ms, signal: this.#mesh.signal }, limit => limit === 'timeout', begin)
   }
 
+  /** The lease has ended, so only the wait of the next owner and the end of the bus limit this work. */
+  #afterRelease(work$: Observable<unknown>): Promise<void> {
+    const { signal, path } = this.#mesh
+    const atLimit = (limit: string): never => {
+      if (limit === 'signal') throw signal.reason
+      throw new ZooKeeperError('OPERATION_TIMEOUT', `its observable did not end within ${RELEASE_MS} ms`, { path })
+    }
+    return waitFor<void>(this.#internals.clock, { ms: RELEASE_MS, signal }, atLimit, (complete, error) => {
+      const subscription = work$.subscribe({ complete, error })
+      return () => subscription.unsubscribe()
+    })
+  }
+
   /** False if the request gets NOT_OWNER, as a ping does. */
   #take(link: Link, { number, name, payload }: Frame): boolean {
     if (number === 0) return false
@@ -264,7 +287,7 @@ export class Services<T> implements Protocol {
 
   async #handle(
     request: Request,
-    { handler }: Served<T>,
+    { path, handler }: Served<T>,
     handling: Handling,
     given: Parameters<BusHandler<T>>,
   ): Promise<void> {
@@ -275,9 +298,11 @@ export class Services<T> implements Protocol {
     meter.handled += 1
     meter.runningHandlers += 1
     try {
-      const answer = (await handler.call(handling, ...given)) as T | undefined
+      let answer = await handler.call(handling, ...given)
+      if (isUnfinished(answer))
+        answer = await handler.finish(() => handling.run(() => runToEnd(answer, given[2], path)))
       hasAnswered = true
-      const frame = encodeFrame(Type.ANSWER, request.number, '', payloadOf(this.#codec, answer, this.#mesh.path))
+      const frame = encodeFrame(Type.ANSWER, request.number, '', payloadOf(this.#codec, answer as T, this.#mesh.path))
       if (!request.link.offer(frame)) fail('OVERLOADED', 'the answer does not fit into the queue for the caller')
     } catch (error) {
       // The caller gets only the message and the code, and may have stopped waiting.

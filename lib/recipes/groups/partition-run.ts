@@ -15,6 +15,7 @@ import { Lease } from '../lease/lease.js'
 import { Retry, unlessStale, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
+import { runWhileHeld } from '../work/work-result.js'
 import {
   inOrder,
   MEMBER,
@@ -154,7 +155,7 @@ export class PartitionRun {
       task.running = true
       this.#report()
       try {
-        await work(lease, share)
+        await runWhileHeld(() => work(lease, share), lease)
         // A share whose function has returned stays with this member until it moves.
         await lease.lost
       } finally {

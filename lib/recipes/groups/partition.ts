@@ -88,6 +88,7 @@ export class Partition {
    * - When a share moves to another member, `lease.signal` aborts. The next holder begins when `work` has ended.
    * - If `work` returns earlier, the share stays with this member, and `work` is not run again.
    * - If `work` rejects earlier, the member releases all its shares, and the call rejects with the error.
+   * - A returned observable is subscribed to until the share moves, as in `lead$`. A returned subscription ends then.
    *
    * Resolves when `signal` has aborted and all functions have ended. Rejects with CLOSED or SESSION_EXPIRED when the
    * client has ended. With `onExpiry: 'renew'` the member joins again after an expiry.

@@ -10,13 +10,16 @@
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
-import { callbackLog, WORK_SLOW_MS } from '../../client/session/callback.js'
-import { type HeldSession, internalsOf, type LeaseLoss } from '../../client/session/client-internals.js'
+import {
+  type ClientInternals,
+  type HeldSession,
+  internalsOf,
+  type LeaseLoss,
+} from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { fenceOf } from '../../model/fence.js'
-import { parentOf } from '../../model/tree/path.js'
 import { zxidFromBigint } from '../../model/zxid.js'
 import { currentContext } from '../../platform/async-context.js'
 import { withoutStack } from '../../platform/caller.js'
@@ -186,15 +189,19 @@ export class Lease implements AsyncDisposable {
     return onAbort(signal, abort)
   }
 
-  /** @internal Logs work that does not end. Returns the function to call at its end. */
-  watchWork(): () => void {
-    const site = { what: 'the work under a lock', path: parentOf(this.path), slowMs: WORK_SLOW_MS }
-    return callbackLog(internalsOf(this.#grant.zk)).watch(site)
+  /** @internal Of the holder's client. */
+  get internals(): ClientInternals {
+    return internalsOf(this.#grant.zk)
+  }
+
+  /** @internal The session that owns the znode. */
+  get session(): HeldSession {
+    return this.#grant.session
   }
 
   #lose(why: LeaseLoss, cause?: unknown): void {
     if (this.#hasEnded) return
-    const reason = new ZooKeeperError('LEASE_LOST', `${this.path}: ${LOSSES[why]}`, { path: this.path, cause })
+    const reason = lossOf(this.path, why, cause)
     internalsOf(this.#grant.zk).leaseLost?.(why)
     this.#released = this.#end(reason)
     // `signal` and `lost` notify the holder. If the delete fails, the znode goes with the session.
@@ -261,28 +268,8 @@ export class Lease implements AsyncDisposable {
   }
 }
 
-/**
- * Runs `work` with a lease, and releases it afterwards. Settles with what `work` returns or throws.
- * The caller's `signal` aborts that of the lease. The grant stays until `work` has ended.
- */
-export async function holding<R>(
-  lease: Lease,
-  work: (lease: Lease) => R | Promise<R>,
-  signal?: AbortSignal,
-): Promise<R> {
-  const unlisten = lease.abortWith(signal)
-  const ended = lease.watchWork()
-  try {
-    return await work(lease)
-  } catch (error) {
-    // The functions of Node.js wrap the reason of a signal in an AbortError.
-    const { name, cause } = (error ?? {}) as Partial<Error>
-    throw signal?.aborted && name === 'AbortError' && cause === lease.signal.reason ? cause : error
-  } finally {
-    ended()
-    unlisten()
-    await lease.release()
-  }
+export function lossOf(path: string, why: LeaseLoss, cause?: unknown): ZooKeeperError {
+  return new ZooKeeperError('LEASE_LOST', `${path}: ${LOSSES[why]}`, { path, cause })
 }
 
 const prototype = Object.getOwnPropertyDescriptor(AbortSignal.prototype, 'aborted')?.get

@@ -67,6 +67,8 @@ export function checkNames(caller: string, options: object, names: readonly stri
 /** Returns the path of a recipe. Throws BAD_ARGUMENTS if it is invalid. */
 export function checkedPath(recipe: string, path: string): string {
   const wrong = typeof path === 'string' ? validatePath(path) : 'must be a string'
-  if (wrong !== undefined) throw badArguments(`${recipe}: path: ${wrong}`)
-  return path
+  if (wrong === undefined) return path
+  const advice =
+    typeof path === 'string' ? ". For a name of any characters, write '/parent/' + encodeURIComponent(name)" : ''
+  throw badArguments(`${recipe}: path: ${wrong}${advice}`)
 }

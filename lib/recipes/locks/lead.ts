@@ -4,12 +4,17 @@
  * - After a graceful stop the next leader waits until the function has returned. After a lost lease it does not.
  * - One call never runs its function twice at the same time.
  */
-import { distinctUntilChanged, map, type Observable } from 'rxjs'
+import { getEventListeners } from 'node:events'
+import { distinctUntilChanged, map, type Observable, type ObservedValueOf } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import { callbackLog, isInterruption } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
+import { isThenable } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { isPromise } from '../../platform/async-context.js'
 import { warnOfIgnored } from '../../platform/ignored-options.js'
+import { isObject } from '../../platform/option-checks.js'
+import { isUnfinished } from '../../platform/returned-work.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
@@ -17,12 +22,18 @@ import { checkWait, Retry, type WaitOptions } from '../lease/scope.js'
 import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { KAZOO_LOCK, LOCK } from './lock.js'
+import { subscribeWhileHeld } from '../work/work-result.js'
+import { ANY_LOCK, LOCK } from './lock.js'
+import { checkedObservable, fromCall, warnOfUnfinished } from './run.js'
 
 /** The label of Curator's LeaderLatch. */
 const LATCH = '-latch-'
 
-/** Options of `lead`. */
+const LEFT_RUNNING =
+  'the function of lead has started work and returned, so the next process leads and starts it too. ' +
+  'End the function with `await lease.lost`, and stop the work after that, or use lead$'
+
+/** Options of `lead` and `lead$`. */
 export interface LeadOptions extends RecipeOptions {
   /** Ends the leadership, or the wait for it. */
   readonly signal?: AbortSignal | undefined
@@ -44,7 +55,7 @@ export interface LeadOptions extends RecipeOptions {
  * - The client or its peer is closed: the next candidate leads at once. The call rejects with CLOSED.
  *
  * Also rejects with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with OPERATION_TIMEOUT, NO_AUTH and
- * BAD_ARGUMENTS.
+ * BAD_ARGUMENTS. An observable is returned as it is, so use `lead$` for one.
  *
  * @example
  * await lead(zk, '/jobs/import', async lease => {
@@ -57,13 +68,8 @@ export async function lead<R>(
   work: (lease: Lease) => R | Promise<R>,
   options: LeadOptions = {},
 ): Promise<R> {
-  const name = contenderName(zk, 'lead', path, options, ['signal', 'timeout', 'layout'])
-  const { signal, timeout, layout = 'LeaderSelector' } = options
-  if (typeof work !== 'function') throw new ZooKeeperError('BAD_ARGUMENTS', 'lead: work must be a function', { path })
-  if (layout !== 'LeaderSelector' && layout !== 'LeaderLatch')
-    throw new ZooKeeperError('BAD_ARGUMENTS', "lead: layout must be 'LeaderSelector' or 'LeaderLatch'", { path })
-  checkWait(`leading ${path}`, signal, timeout)
-  const queue = { ...queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK), acl: aclOption('lead', options) }
+  const { name, queue } = checkedElection('lead', zk, path, work, options)
+  const { signal, timeout } = options
   const retry = new Retry(internalsOf(zk), signal)
   for (;;) {
     const end = await leadOnce(zk, queue, name, work, { signal, timeout })
@@ -72,6 +78,52 @@ export async function lead<R>(
     // The next wait reports an abort.
     await retry.after(end.lost).catch(() => undefined)
   }
+}
+
+/**
+ * As `lead`, for work that is an observable. Each subscription waits for the leadership, subscribes to the work, and
+ * passes on its values. Unsubscribing ends the work at once, and releases the leadership.
+ * - The lease is lost: it unsubscribes at once. It calls `work` again in each later term of this process.
+ * - The work completes or fails: the leadership is released, and the stream ends in the same way.
+ * - `signal` aborts, or the client is closed: it unsubscribes, and the stream completes.
+ *
+ * Unsubscribing does not stop a promise. To finish one before the next leader begins, put
+ * `takeUntil(fromEvent(lease.signal, 'abort'))` before the operator that waits for it. After `signal` has aborted, work
+ * that has read `lease.signal` gets 5 s to complete.
+ *
+ * Also fails with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with OPERATION_TIMEOUT and NO_AUTH.
+ * Throws BAD_ARGUMENTS.
+ *
+ * @example
+ * lead$(zk, '/jobs/poll', () => config.value$.pipe(switchMap(({ everyMs }) => interval(everyMs)))).subscribe(poll)
+ */
+export function lead$<Work extends Observable<unknown>>(
+  zk: AnyClient,
+  path: string,
+  work: (lease: Lease) => Work | Promise<Work>,
+  options: LeadOptions = {},
+): Observable<ObservedValueOf<Work>> {
+  checkedElection('lead$', zk, path, work, options)
+  return fromCall<ObservedValueOf<Work>>(options.signal, async (signal, subscriber) => {
+    let failure: unknown
+    const subscribe = async (lease: Lease): Promise<void> => {
+      const readsBefore = lease.signalReads
+      try {
+        const work$ = checkedObservable<ObservedValueOf<Work>>('lead', await work(lease), path)
+        await subscribeWhileHeld(work$, lease, readsBefore, subscriber)
+      } catch (error) {
+        if (lease.ownSignal.reason === undefined) failure = error
+        throw error
+      }
+    }
+    try {
+      await lead(zk, path, subscribe, { ...options, signal })
+    } catch (error) {
+      // The work may fail with these codes too, such as for another client.
+      const isEnd = hasCode(error, 'CLOSED') || (signal.aborted && hasCode(error, 'ABORTED'))
+      if (!isEnd || error === failure) throw error
+    }
+  })
 }
 
 /**
@@ -91,8 +143,19 @@ export function leader$(zk: AnyClient, path: string, ignored?: unknown): Observa
   )
 }
 
+function checkedElection(call: string, zk: AnyClient, path: string, work: unknown, options: LeadOptions) {
+  const name = contenderName(zk, call, path, options, ['signal', 'timeout', 'layout'])
+  const { signal, timeout, layout = 'LeaderSelector' } = options
+  if (typeof work !== 'function')
+    throw new ZooKeeperError('BAD_ARGUMENTS', `${call}: work must be a function`, { path })
+  if (layout !== 'LeaderSelector' && layout !== 'LeaderLatch')
+    throw new ZooKeeperError('BAD_ARGUMENTS', `${call}: layout must be 'LeaderSelector' or 'LeaderLatch'`, { path })
+  checkWait(`leading ${path}`, signal, timeout)
+  return { name, queue: { ...queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK), acl: aclOption(call, options) } }
+}
+
 function queueAt(path: string, label: string): WaitQueue {
-  return { path, label, labels: [LOCK, KAZOO_LOCK, LATCH] }
+  return { path, label, ...ANY_LOCK, labels: [...ANY_LOCK.labels, LATCH] }
 }
 
 /** Whether every lease would be lost for this cause, such as a watch that the server refuses. */
@@ -100,6 +163,32 @@ function isPermanent(cause: unknown): boolean {
   return (
     cause instanceof ZooKeeperError && !['SESSION_EXPIRED', 'CLOSED'].includes(cause.code) && !isTransient(cause.code)
   )
+}
+
+/** Calls `work`, and warns if it has returned while what it has begun goes on. */
+async function callLeader<R>(work: (lease: Lease) => R | Promise<R>, lease: Lease, path: string): Promise<R> {
+  const { ownSignal } = lease
+  const listeners = (): number => getEventListeners(ownSignal, 'abort').length
+  const listenersBefore = listeners()
+  const returned = work(lease)
+  // After an await, a listener proves nothing: `fetch` leaves its own behind.
+  const awaitsAbort = listeners() > listenersBefore && (await hasEnded(returned))
+  const result = await returned
+  if (isUnfinished(result)) warnOfUnfinished('lead', result, lease)
+  else if ((awaitsAbort || isTimer(result)) && ownSignal.reason === undefined)
+    callbackLog(lease.internals).warnOnce(LEFT_RUNNING, { path })
+  return result
+}
+
+/** Whether a function had already ended when it returned this, as an async function without an `await` has. */
+async function hasEnded(returned: unknown): Promise<boolean> {
+  if (!isPromise(returned)) return !isThenable(returned)
+  const pending = Symbol('pending')
+  return (await Promise.race([returned, pending])) !== pending
+}
+
+function isTimer(value: unknown): boolean {
+  return isObject(value) && 'refresh' in value && 'hasRef' in value
 }
 
 /** One leadership, from the wait to the end of the function. */
@@ -129,7 +218,7 @@ async function leadOnce<R>(
   const unwatch = onAbort(lease.signal, () => void end.then(log.watch(site)))
   let result: { readonly value: R } | { readonly error: unknown }
   try {
-    result = { value: await work(lease) }
+    result = { value: await callLeader(work, lease, queue.path) }
   } catch (error) {
     result = { error }
   }

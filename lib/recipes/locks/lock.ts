@@ -3,15 +3,15 @@
  * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with `extra_lock_patterns=['-lock-']`.
  */
 
-import { distinctUntilChanged, map, type Observable } from 'rxjs'
+import { distinctUntilChanged, map, type Observable, type ObservedValueOf } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { holding, type Lease } from '../lease/lease.js'
+import type { Lease } from '../lease/lease.js'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
 import { tryGrant, type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$, type QueueMembers, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
+import { type LockRunOptions, runWithLease, runWithLease$ } from './run.js'
 
 /** The methods of `Lock`, and of each side of a `ReadWriteLock`. */
 export class FairLock {
@@ -45,13 +45,30 @@ export class FairLock {
   /**
    * Waits for the lock, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
    * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
-   * `signal` aborts `lease.signal` too, and the lock is held until `work` has ended. `timeout` limits only the wait.
+   * `signal` aborts `lease.signal` too, and the lock is held until `work` has ended. `timeout` limits only the wait,
+   * and `runTimeoutMs` limits the work. An observable is returned as it is, so use `run$` for one.
    *
    * @example await lock.run(lease => writeReport({ signal: lease.signal }), { timeout: 5_000 })
    */
-  async run<R>(work: (lease: Lease) => R | Promise<R>, options: WaitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
-    return holding(await this.acquire(options), work, options.signal)
+  run<R>(work: (lease: Lease) => R | Promise<R>, options: LockRunOptions = {}): Promise<R> {
+    return runWithLease(this, work, options)
+  }
+
+  /**
+   * As `run`, for work that is an observable. Each subscription waits for the lock, passes on the values of the work,
+   * and releases the lease at its end. Unsubscribing ends the work at once, and releases the lease too.
+   *
+   * It fails as `run` does, and whenever the work is cut short: with LEASE_LOST, also when the client is closed, and
+   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete. The stream
+   * fails with ABORTED after that time, and also if the work has read `lease.signal`. Throws BAD_ARGUMENTS.
+   *
+   * @example lock.run$(({ fence }) => http.post(url, { fence })).subscribe({ next: show, error: console.error })
+   */
+  run$<Work extends Observable<unknown>>(
+    work: (lease: Lease) => Work | Promise<Work>,
+    options: LockRunOptions = {},
+  ): Observable<ObservedValueOf<Work>> {
+    return runWithLease$(this, work, options)
   }
 
   /**
@@ -85,6 +102,11 @@ export class FairLock {
 /** Curator's label, and kazoo's. */
 export const LOCK = '-lock-'
 export const KAZOO_LOCK = '__lock__'
+/** A `ReadWriteLock` writes the first label of each list. */
+export const READERS = ['-__READ__', '__rlock__']
+export const WRITERS = ['-__WRIT__', KAZOO_LOCK, LOCK]
+/** All kinds of locks at one path exclude each other. */
+export const ANY_LOCK = { labels: [...WRITERS, ...READERS], readers: READERS }
 
 /**
  * A lock that one process holds at a time, granted in the order of the requests.
@@ -102,6 +124,6 @@ export class Lock extends FairLock {
   /** @param path of the lock. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
     const name = contenderName(zk, 'Lock', path, options)
-    super(zk, { path, label: LOCK, labels: [LOCK, KAZOO_LOCK], acl: aclOption('Lock', options) }, name)
+    super(zk, { path, label: LOCK, ...ANY_LOCK, acl: aclOption('Lock', options) }, name)
   }
 }

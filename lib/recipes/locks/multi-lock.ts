@@ -3,16 +3,18 @@
  * - One transaction joins all wait queues. A contender waits only for earlier ones, so no wait is circular.
  * - Its znodes share one zxid. So one fence is in order with those of all other holders, at each path.
  */
+import type { Observable, ObservedValueOf } from 'rxjs'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { createContenders, type OwnContender } from '../lease/contender.js'
-import { holding, Lease } from '../lease/lease.js'
+import { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, Retry, type WaitOptions, withLimits } from '../lease/scope.js'
 import { admits, isFirst, leaseOrLeave, reachFront, type WaitQueue } from '../lease/wait-queue.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { KAZOO_LOCK, LOCK } from './lock.js'
+import { ANY_LOCK, LOCK } from './lock.js'
+import { type LockRunOptions, runWithLease, runWithLease$ } from './run.js'
 
 const PATHS_MAX = 100
 
@@ -20,7 +22,7 @@ const PATHS_MAX = 100
 type Wait = (zk: AnyClient, queue: WaitQueue, contender: OwnContender, signal: AbortSignal) => Promise<boolean>
 
 /**
- * Holds up to 100 locks with one lease. It excludes each `Lock` and `MultiLock` that shares a path with it. Their order
+ * Holds up to 100 locks with one lease. It excludes each lock of any kind that shares a path with it. Their order
  * does not matter, and no deadlock arises among callers that take all their locks in one call.
  *
  * Its one fence is in order with those of all other holders, at each path. Deleting any of its znodes ends the lease.
@@ -49,7 +51,7 @@ export class MultiLock {
     const acl = aclOption('MultiLock', options)
     internalsOf(zk)
     this.#zk = zk
-    this.#queues = this.paths.map(path => ({ path, label: LOCK, labels: [LOCK, KAZOO_LOCK], acl }))
+    this.#queues = this.paths.map(path => ({ path, label: LOCK, ...ANY_LOCK, acl }))
   }
 
   /**
@@ -72,12 +74,29 @@ export class MultiLock {
   /**
    * Waits for all locks, runs `work` with the lease, and releases them. Settles as `work` does, or rejects as `acquire`
    * does. If the lease is lost meanwhile or `signal` aborts, `lease.signal` aborts, and `work` must end.
+   * `runTimeoutMs` limits the work.
    *
    * @example await locks.run(lease => transfer({ signal: lease.signal }), { timeout: 5_000 })
    */
-  async run<R>(work: (lease: Lease) => R | Promise<R>, options: WaitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
-    return holding(await this.acquire(options), work, options.signal)
+  run<R>(work: (lease: Lease) => R | Promise<R>, options: LockRunOptions = {}): Promise<R> {
+    return runWithLease(this, work, options)
+  }
+
+  /**
+   * As `run`, for work that is an observable. Each subscription waits for all locks, passes on the values of the work,
+   * and releases the lease at its end. Unsubscribing ends the work at once, and releases the lease too.
+   *
+   * It fails as `run` does, and whenever the work is cut short: with LEASE_LOST, also when the client is closed, and
+   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete. The stream
+   * fails with ABORTED after that time, and also if the work has read `lease.signal`. Throws BAD_ARGUMENTS.
+   *
+   * @example await lastValueFrom(locks.run$(({ fence }) => transfer$(fence)))
+   */
+  run$<Work extends Observable<unknown>>(
+    work: (lease: Lease) => Work | Promise<Work>,
+    options: LockRunOptions = {},
+  ): Observable<ObservedValueOf<Work>> {
+    return runWithLease$(this, work, options)
   }
 
   /**

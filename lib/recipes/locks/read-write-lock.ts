@@ -8,13 +8,11 @@
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitQueue } from '../lease/wait-queue.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { FairLock, KAZOO_LOCK } from './lock.js'
-
-const READERS = ['-__READ__', '__rlock__']
-const WRITERS = ['-__WRIT__', KAZOO_LOCK]
+import { ANY_LOCK, FairLock, READERS, WRITERS } from './lock.js'
 
 /**
  * Both sides have the methods of `Lock`. It is not reentrant: a holder that acquires either side may wait for itself.
+ * A `Lock` or `MultiLock` at the same path counts as a writer.
  *
  * @example
  * const { read, write } = new ReadWriteLock(zk, '/locks/catalogue')
@@ -32,8 +30,7 @@ export class ReadWriteLock {
   constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
     const name = contenderName(zk, 'ReadWriteLock', path, options)
     const acl = aclOption('ReadWriteLock', options)
-    const labels = [...READERS, ...WRITERS]
-    const queue = (label: string): WaitQueue => ({ path, label, labels, readers: READERS, acl })
+    const queue = (label: string): WaitQueue => ({ path, label, ...ANY_LOCK, acl })
     this.path = path
     this.read = new FairLock(zk, queue(READERS[0]!), name, READERS)
     this.write = new FairLock(zk, queue(WRITERS[0]!), name, WRITERS)

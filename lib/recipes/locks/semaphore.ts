@@ -3,13 +3,13 @@
  * A contender waits until the free permits suffice for it and for all before it (permit-queue.ts). It takes all that it
  * needs in one transaction, so two contenders never deadlock on each other's permits.
  */
-import { map, type Observable } from 'rxjs'
+import { map, type Observable, type ObservedValueOf } from 'rxjs'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { FastPath } from '../lease/fast-path.js'
-import { holding, type Lease } from '../lease/lease.js'
+import type { Lease } from '../lease/lease.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { beforeWaiting, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
@@ -20,6 +20,7 @@ import { KAZOO_LOCK, LOCK } from './lock.js'
 import { labelOf, wantedBy } from './permit-queue.js'
 import { PermitWaiters } from './permit-waiters.js'
 import { type PermitMember, Permits } from './permits.js'
+import { type LockRunOptions, runWithLease, runWithLease$ } from './run.js'
 
 /** Options of a `Semaphore`. */
 export interface SemaphoreOptions extends RecipeOptions {
@@ -94,13 +95,30 @@ export class Semaphore {
   /**
    * Waits for permits, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
    * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
-   * `signal` aborts `lease.signal` too. The permits are held until `work` has ended. `timeout` limits only the wait.
+   * `signal` aborts `lease.signal` too. The permits are held until `work` has ended. `timeout` limits only the wait,
+   * and `runTimeoutMs` limits the work.
    *
    * @example await semaphore.run(lease => fetch(url, { signal: lease.signal }), { timeout: 5_000 })
    */
-  async run<R>(work: (lease: Lease) => R | Promise<R>, options: PermitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
-    return holding(await this.acquire(options), work, options.signal)
+  run<R>(work: (lease: Lease) => R | Promise<R>, options: PermitOptions & LockRunOptions = {}): Promise<R> {
+    return runWithLease(this, work, options)
+  }
+
+  /**
+   * As `run`, for work that is an observable. Each subscription waits for permits, passes on the values of the work,
+   * and releases the lease at its end. Unsubscribing ends the work at once, and releases the lease too.
+   *
+   * It fails as `run` does, and whenever the work is cut short: with LEASE_LOST, also when the client is closed, and
+   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete. The stream
+   * fails with ABORTED after that time, and also if the work has read `lease.signal`. Throws BAD_ARGUMENTS.
+   *
+   * @example from(urls).pipe(mergeMap(url => semaphore.run$(() => download$(url))))
+   */
+  run$<Work extends Observable<unknown>>(
+    work: (lease: Lease) => Work | Promise<Work>,
+    options: PermitOptions & LockRunOptions = {},
+  ): Observable<ObservedValueOf<Work>> {
+    return runWithLease$(this, work, options, ['permits'])
   }
 
   /**

@@ -11,12 +11,14 @@ import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { isUnfinished } from '../../platform/returned-work.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
 import { PerPath } from '../lease/per-path.js'
 import { checkNames } from '../lease/recipe-options.js'
-import { withRunTimeout } from '../lease/run-timeout.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
 import { lacksSpace, pauseAfterRefusal } from '../refused-writes.js'
+import { withRunTimeout } from '../work/run-timeout.js'
+import { runToEnd } from '../work/work-result.js'
 import type { WorkerActivity } from '../worker-activity.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { RunningItems } from './running-items.js'
@@ -167,7 +169,8 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
   const fields = { item: item.id, deliveries: item.deliveries }
   const call = async (): Promise<undefined> => {
     try {
-      await handler.call(item)
+      const result = await handler.call(item)
+      if (isUnfinished(result)) await handler.finish(() => runToEnd(result, lease, site.path))
     } catch (error) {
       if (!isInterruption(error, lease.ownSignal)) handler.failed(error, fields)
       throw error

@@ -188,6 +188,9 @@ export class Queue<T> {
    * usual. Resolves when all have ended. Rejects with OPERATION_TIMEOUT. If the client ends before `signal` aborts, it
    * rejects with CLOSED or SESSION_EXPIRED, and handlers may still be running.
    *
+   * If `handle` returns an observable, the item is done when that completes. A lost lease, `runTimeoutMs` and the end
+   * of the client unsubscribe from it. A list of promises is awaited.
+   *
    * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
    */
   work(handle: (item: QueueItem<T>) => unknown, options: WorkOptions = {}): Promise<void> {

@@ -2,9 +2,11 @@
 import { Callback, isInterruption } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { ZooKeeperError } from '../../model/errors.js'
+import { isUnfinished } from '../../platform/returned-work.js'
 import type { Lease } from '../lease/lease.js'
-import { withRunTimeout } from '../lease/run-timeout.js'
 import type { AnyClient } from '../lease/znodes.js'
+import { withRunTimeout } from '../work/run-timeout.js'
+import { runToEnd } from '../work/work-result.js'
 import type { CronTimes } from './cron-times.js'
 
 /** The run that a job is called with. */
@@ -46,7 +48,8 @@ export function callJob(
   const fields = { due: due.toISOString(), attempt }
   const call = async (): Promise<undefined> => {
     try {
-      await callback.call(run)
+      const result = await callback.call(run)
+      if (isUnfinished(result)) await callback.finish(() => runToEnd(result, lease, path))
     } catch (error) {
       if (!isInterruption(error, lease.signal)) callback.failed(error, fields)
       throw error

@@ -121,6 +121,9 @@ export class Schedule {
    * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with
    * NO_AUTH. `timeout` limits each wait for the leadership, as in `lead`.
    *
+   * If the job returns an observable, the run lasts until that completes. A lost lease, `runTimeoutMs` and the end of
+   * the client unsubscribe from it.
+   *
    * @example await nightly.run(({ due }) => report(due), { signal })
    */
   run(job: ScheduledJob, options: WaitOptions = {}): Promise<void> {

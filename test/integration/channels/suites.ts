@@ -26,6 +26,7 @@ import { latchSuite } from './recipes/latch.js'
 import { leadSuite } from './recipes/lead.js'
 import { lockSuite } from './recipes/lock.js'
 import { multiLockSuite } from './recipes/multi-lock.js'
+import { observableWorkSuite } from './recipes/observable-work.js'
 import { partitionSuite } from './recipes/partition.js'
 import { permissionsSuite } from './recipes/permissions.js'
 import { persistentNodeSuite } from './recipes/persistent-node.js'
@@ -66,6 +67,7 @@ export const suites = [
   leadSuite,
   lockSuite,
   multiLockSuite,
+  observableWorkSuite,
   partitionSuite,
   permissionsSuite,
   persistentNodeSuite,

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { deserialize, serialize } from 'node:v8'
 import { expect } from 'chai'
+import { NEVER } from 'rxjs'
 import { Server, type ServerOptions, type Socket } from 'socket.io'
 import { type Socket as ClientSocket, io } from 'socket.io-client'
 import { Peer, start } from '../../../lib/index.js'
@@ -211,6 +212,13 @@ describe('vivarium/socket.io', function () {
       5,
     )
     expect(b.server.sockets.listenerCount('job')).to.equal(0)
+  })
+
+  it('warns of a listener that returns an observable', async () => {
+    await open()
+    b.server.on('job', () => NEVER)
+    a.server.serverSideEmit('job')
+    await eventually(() => expect(warnings.join()).to.include('has returned an observable'), 5000, 5)
   })
 
   it('calls back with acknowledgements in the context of the emit', async () => {

@@ -7,6 +7,7 @@
 import { describeFleet } from './fleet.js'
 import { describeHostVersions } from './host-versions.js'
 import { describeNestVersions } from './nest-versions.js'
+import { describeNestWorker } from './nest-worker.js'
 import { describeNextDev } from './next-dev.js'
 import { describePm2 } from './pm2.js'
 import { describeRateLimitVersions } from './rate-limit-versions.js'
@@ -18,6 +19,7 @@ describe('the packed package', function () {
   for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
   describeHostVersions()
   describeNestVersions()
+  describeNestWorker()
   describeNextDev()
   describeRateLimitVersions()
   describePm2()

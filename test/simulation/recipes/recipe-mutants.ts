@@ -12,12 +12,15 @@ import type { CallOptions } from '../../../lib/client/values/client-options.js'
 import { LocalLeases } from '../../../lib/core/session/local-leases.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
+import { aborted } from '../../../lib/platform/waits.js'
 import { Counter } from '../../../lib/recipes/counters/counter.js'
 import { IdReserve } from '../../../lib/recipes/counters/id-reserve.js'
 import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.js'
+import { Lease } from '../../../lib/recipes/lease/lease.js'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
 import { Topic } from '../../../lib/recipes/topic/topic.js'
+import { ObservableWork } from '../../../lib/recipes/work/observable-work.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
@@ -63,10 +66,39 @@ function replaceMembers(change: (names: readonly string[]) => string[]): () => v
   })
 }
 
+/** Work is still unsubscribed at a stop, and when its subscriber leaves. */
+function ignoreLosses(): () => void {
+  const isLoss = (reason: unknown): boolean => hasCode(reason, 'LEASE_LOST')
+  const whyEnded = Object.getOwnPropertyDescriptor(Lease.prototype, 'whyEnded')!
+  Object.defineProperty(Lease.prototype, 'whyEnded', {
+    get() {
+      const reason = whyEnded.get!.call(this)
+      return isLoss(reason) ? undefined : reason
+    },
+  })
+  const undo = replaceMethod(ObservableWork.prototype, 'cancelAt', cancelAt => {
+    return function (this: ObservableWork, signal, graceMs, late) {
+      const stop = new AbortController()
+      void aborted(signal).then(() => isLoss(signal.reason) || stop.abort(signal.reason))
+      cancelAt.call(this, stop.signal, graceMs, late)
+    }
+  })
+  return () => {
+    undo()
+    Object.defineProperty(Lease.prototype, 'whyEnded', whyEnded)
+  }
+}
+
 export const recipeMutants: readonly RecipeMutant[] = [
   ...channelLeaseMutants,
   ...busMutants,
   ...queueMutants,
+  {
+    name: 'lead$ ignores that its lease is lost',
+    rows: ['K19'],
+    scenario: { recipes: ['lead-stream'], voters: 3, faultEveryMs: 300, faults: ['isolateLeader', 'partition'] },
+    apply: ignoreLosses,
+  },
   {
     name: 'a fence belongs to the session and not to the grant',
     rows: ['K1'],

@@ -45,6 +45,13 @@ describe('simulation of leases and recipes', function () {
     expect(grants).to.be.above(20)
   })
 
+  it('K19: holds for the subscribers of lead$', async () => {
+    const runs = []
+    for (const seed of [1, 2, 3, 4]) runs.push(await recipeRun(seed, { scenario: { recipes: ['lead-stream'] } }))
+    expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
+    expect(runs.reduce((sum, { grants }) => sum + grants, 0)).to.be.above(10)
+  })
+
   it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
     const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
     expect(violation, violation?.message).to.equal(undefined)

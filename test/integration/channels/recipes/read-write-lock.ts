@@ -1,7 +1,8 @@
 /** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { ReadWriteLock } from '../../../../lib/recipes/index.js'
+import { Lock, lead, MultiLock, ReadWriteLock } from '../../../../lib/recipes/index.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { held, inOrder } from './contenders.js'
 
@@ -26,6 +27,25 @@ export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
     await Promise.all([granted[3]!.release(), granted[4]!.release()])
     await bench.settle()
     expect(held(granted)).to.deep.equal([5])
+  })
+
+  it('K3: takes turns with a Lock, a MultiLock and a leader at its path', async () => {
+    const kinds = ['read', 'lock', 'read', 'several', 'write', 'lock'] as const
+    const granted = await inOrder(bench, kinds, (zk, name, kind) => {
+      if (kind === 'lock') return new Lock(zk, '/locks/rw', { name }).acquire()
+      if (kind === 'several') return new MultiLock(zk, ['/locks/rw', '/locks/other'], { name }).acquire()
+      return new ReadWriteLock(zk, '/locks/rw', { name })[kind].acquire()
+    })
+    for (const index of kinds.keys()) {
+      expect(held(granted)).to.deep.equal([index])
+      await granted[index]!.release()
+      await bench.settle()
+    }
+    const reading = await (await lockAt(1)).read.acquire()
+    const zk = await bench.client(2)
+    expect(await new Lock(zk, '/locks/rw').tryAcquire()).to.equal(undefined)
+    expect(await bench.run(resultOf(lead(zk, '/locks/rw', () => 1, { timeout: 0 })))).to.equal('OPERATION_TIMEOUT')
+    await reading.release()
   })
 
   it('shows the holders and waiters of each side', async () => {

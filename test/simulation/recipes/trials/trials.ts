@@ -10,6 +10,7 @@ import { doubleBarrierTrial } from './double-barrier-trial.js'
 import { expiringMapTrial } from './expiring-map-trial.js'
 import { groupTrial } from './group-trial.js'
 import { latchTrial } from './latch-trial.js'
+import { leadStreamTrial } from './lead-stream-trial.js'
 import { leadTrial } from './lead-trial.js'
 import { lockTrial } from './lock-trial.js'
 import { memoryLimiterTrial } from './memory-limiter-trial.js'
@@ -52,15 +53,18 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'queue-workers': queueWorkersTrial,
   shared: sharedTrial,
   'expiring-map': expiringMapTrial,
+  'lead-stream': leadStreamTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
 
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
- * the trials beside it rely.
+ * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
  */
-export const fleetTrials = Object.keys(trials).filter(name => name !== 'queue-workers' && name !== 'expiring-map')
+export const fleetTrials = Object.keys(trials).filter(
+  name => !['queue-workers', 'expiring-map', 'lead-stream'].includes(name),
+)
 
 interface Run
   extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree' | 'mayRepeat'>,

@@ -1,5 +1,6 @@
 import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
 import { expect } from 'chai'
+import { defer, Observable } from 'rxjs'
 import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
 import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.js'
 import {
@@ -198,6 +199,31 @@ describe('the jobs of a Nest application', () => {
       expect(begun).to.equal(2)
       await sleep(10_000)
     })
+  })
+
+  it('subscribe to the observable of a method, and log its error', async () => {
+    const seen = { items: 0, runs: 0, leaders: 0 }
+    const send$ = defer(async () => {
+      if (++seen.items === 1) throw new Error('refused')
+    })
+    const leading$ = new Observable(() => {
+      seen.leaders++
+      return () => seen.leaders--
+    })
+    const app = await bootOn(1, [
+      jobClass(QueueWorker('/queue'), () => send$),
+      jobClass(FleetCron('/tick', EACH_SECOND), () => defer(async () => seen.runs++)),
+      jobClass(OnLeader('/observable'), () => leading$),
+      jobClass(OnLeader('/subscription'), () => leading$.subscribe()),
+    ])
+    const queue = new Queue(await ensemble.client(2, { codec: json }), '/queue')
+    await queue.put(1)
+    await ensemble.until(() => seen.runs === 3)
+    expect([seen, await queue.size()]).to.deep.equal([{ items: 2, runs: 3, leaders: 2 }, 0])
+    await app.close()
+    expect(seen.leaders).to.equal(0)
+    expect(log.lines).to.have.length(1)
+    expect(log.lines[0]).to.match(/^error .*Jobs.run failed.*refused/)
   })
 
   it('do not advance virtual time while they wait', async () => {

@@ -1,16 +1,28 @@
-/** The option `runTimeoutMs` of schedules and of the workers of queues. */
+/** The option `runTimeoutMs` of locks, of schedules and of the workers of queues. */
 import { type CallbackSite, callbackLog } from '../../client/session/callback.js'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { LogFields } from '../../platform/logger.js'
 import { waitFor } from '../../platform/waits.js'
-import type { Lease } from './lease.js'
+import type { Lease } from '../lease/lease.js'
 
 interface Run {
   readonly runTimeoutMs: number | undefined
   readonly lease: Lease
   readonly site: CallbackSite
   readonly fields: LogFields
+}
+
+const timeouts = new WeakMap<Lease, AbortController>()
+
+function timeoutOf(lease: Lease): AbortController {
+  if (!timeouts.has(lease)) timeouts.set(lease, new AbortController())
+  return timeouts.get(lease)!
+}
+
+/** Aborts when the lease's work reaches `runTimeoutMs`. A graceful stop may have aborted `lease.signal` before. */
+export function runTimeoutOf(lease: Lease): AbortSignal {
+  return timeoutOf(lease).signal
 }
 
 /** Rejects as `call` does. After `runTimeoutMs` it aborts the lease's signal, and resolves with OPERATION_TIMEOUT. */
@@ -24,7 +36,8 @@ export function withRunTimeout(
     const why = `the run did not end within ${runTimeoutMs} ms (runTimeoutMs)`
     const error = new ZooKeeperError('OPERATION_TIMEOUT', why, { path: site.path })
     callbackLog(internals).failed(site, error, fields)
-    lease.abortWith(AbortSignal.abort(error))
+    timeoutOf(lease).abort(error)
+    lease.abortWith(runTimeoutOf(lease))
     return error
   }
   return waitFor<ZooKeeperError | undefined>(internals.clock, { ms: runTimeoutMs }, atLimit, (resolve, reject) => {

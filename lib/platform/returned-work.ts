@@ -1,0 +1,49 @@
+/**
+ * Recognises unfinished work in the result of an application's function: an observable, a subscription, or a list of
+ * promises. It loads no RxJS. docs/reference/callbacks.md says what becomes of each.
+ */
+import type { Observable, Subscription } from 'rxjs'
+import { isPromise } from './async-context.js'
+
+/** Follows the name of a callback in a warning. */
+export const NOT_SUBSCRIBED = 'has returned an observable, which nothing subscribes to. Return lastValueFrom(it)'
+
+/** Of any copy of RxJS. A store or an actor has `subscribe` too, but does its work without a subscriber. */
+export function isObservable(value: unknown): value is Observable<unknown> {
+  return hasKeys(value) && 'subscribe' in value && 'pipe' in value && 'lift' in value
+}
+
+/** An observable that may do nothing without a subscriber. */
+export function isObservableWork(value: unknown): value is Observable<unknown> {
+  return isObservable(value) && !isSubject(value)
+}
+
+/** A subject without operators, also behind `asObservable`. Subscribing starts nothing, and it may never end. */
+function isSubject(stream: Observable<unknown>): boolean {
+  const { source, operator } = stream
+  return operator === undefined && (source === undefined ? 'observers' in stream : isSubject(source))
+}
+
+export function isOpenSubscription(value: unknown): value is Subscription {
+  return hasKeys(value) && 'unsubscribe' in value && 'add' in value && 'closed' in value && value.closed === false
+}
+
+/** As `map` returns it for an async function. */
+export function isPromiseList(value: unknown): value is readonly unknown[] {
+  return Array.isArray(value) && value.some(each => hasKeys(each) && 'then' in each && isPromise(each))
+}
+
+export function isUnfinished(result: unknown): boolean {
+  return hasKeys(result) && (isObservableWork(result) || isOpenSubscription(result) || isPromiseList(result))
+}
+
+/** Test a result with `in`, because it may be a proxy that throws for unknown keys, as an assertion of chai does. */
+function hasKeys(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}
+
+/** For the result of a callback that is not awaited. Reports its rejection, and an observable that would not run. */
+export function checkUnawaited(result: unknown, failed: (error: unknown) => void, notSubscribed: () => void): void {
+  if (isPromise(result)) result.then(value => isObservableWork(value) && notSubscribed()).catch(failed)
+  else if (isObservableWork(result)) notSubscribed()
+}

@@ -1,0 +1,165 @@
+/**
+ * `run` and `run$` of all locks and the semaphore, and what they share with `lead` and `lead$`.
+ * - The grant stays until the work has ended, or has reached `runTimeoutMs`.
+ * - `run$` completes only if its work has completed, and no abort can have cut it short.
+ */
+import { Observable } from 'rxjs'
+import { type CallbackSite, callbackLog, isInterruption, WORK_SLOW_MS } from '../../client/session/callback.js'
+import { inSubscriberContext } from '../../client/streams/rxjs.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { STOP_WORK_MS, TIMER_MS_MAX } from '../../model/timing.js'
+import { parentOf } from '../../model/tree/path.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { isObservable, isPromiseList, isUnfinished } from '../../platform/returned-work.js'
+import { onAbort } from '../../platform/waits.js'
+import type { Lease } from '../lease/lease.js'
+import { checkNames } from '../lease/recipe-options.js'
+import { checkWait, type WaitOptions } from '../lease/scope.js'
+import { ObservableWork } from '../work/observable-work.js'
+import { withRunTimeout } from '../work/run-timeout.js'
+import type { WorkSubscriber } from '../work/work-result.js'
+
+/** The options of `run` and `run$` of a lock or semaphore. */
+export interface LockRunOptions extends WaitOptions {
+  /**
+   * The longest time of the work, in ms from 1. It begins with the grant. `lease.signal` then aborts, the lease is
+   * released, and the call fails with OPERATION_TIMEOUT. The next holder does not wait for work that ignores the
+   * signal. With this option, the call also fails at once when the client is closed.
+   *
+   * @default no limit
+   * @example await lock.run(lease => writeReport({ signal: lease.signal }), { runTimeoutMs: 60_000 })
+   */
+  readonly runTimeoutMs?: number | undefined
+}
+
+type Work<R> = (lease: Lease) => R | Promise<R>
+
+interface Lockable {
+  readonly path: string
+  acquire(options: WaitOptions): Promise<Lease>
+}
+
+const WHAT = 'the work under a lock'
+
+/** Settles with what `work` returns or throws. The caller's `signal` aborts that of the lease. */
+export async function runWithLease<R>(lock: Lockable, work: Work<R>, options: LockRunOptions): Promise<R> {
+  if (typeof work !== 'function') throw badArguments('run: work must be a function', lock.path)
+  const runTimeoutMs = checkedRunTimeout('run', options, lock.path)
+  const lease = await lock.acquire(waitOptionsIn(options))
+  const { signal } = options
+  const site = { what: WHAT, path: parentOf(lease.path), slowMs: WORK_SLOW_MS + (runTimeoutMs ?? 0) }
+  const unlisten = lease.abortWith(signal)
+  const ended = callbackLog(lease.internals).watch(site)
+  try {
+    const result = await (runTimeoutMs === undefined ? work(lease) : limited(work, lease, runTimeoutMs, site))
+    warnOfUnfinished('run', result, lease)
+    return result
+  } catch (error) {
+    // The functions of Node.js wrap the reason of a signal in an AbortError.
+    const { name, cause } = (error ?? {}) as Partial<Error>
+    throw signal?.aborted && name === 'AbortError' && cause === lease.signal.reason ? cause : error
+  } finally {
+    ended()
+    unlisten()
+    await lease.release()
+  }
+}
+
+/** @param ownOptions the names of the lock's own options */
+export function runWithLease$<R>(
+  lock: Lockable,
+  work: Work<Observable<unknown>>,
+  options: LockRunOptions,
+  ownOptions: readonly string[] = [],
+): Observable<R> {
+  if (typeof work !== 'function') throw badArguments('run$: work must be a function', lock.path)
+  checkNames('run$', options, ['signal', 'timeout', 'runTimeoutMs', ...ownOptions])
+  checkWait('run$', options.signal, options.timeout)
+  checkedRunTimeout('run$', options, lock.path)
+  return fromCall<R>(options.signal, (signal, { next, unsubscribed }) => {
+    const subscribe = async (lease: Lease): Promise<void> => {
+      const work$ = checkedObservable<R>('run', await work(lease), lock.path)
+      const running = new ObservableWork(lease)
+      running.cancelAt(unsubscribed)
+      running.cancelAt(signal, () => STOP_WORK_MS)
+      try {
+        await running.subscribe(work$, next)
+      } catch (error) {
+        throw error === signal.reason ? lease.ownSignal.reason : error
+      }
+      // Work that completes after an abort does not say whether it has finished. Work without the signal must have.
+      if (signal.aborted && lease.signalReads > 0) throw lease.ownSignal.reason
+    }
+    return runWithLease(lock, subscribe, { ...options, signal })
+  })
+}
+
+/** Each subscription makes the call, and ends as it does. Its signal aborts with `outer`, and at `unsubscribe`. */
+export function fromCall<R>(
+  outer: AbortSignal | undefined,
+  call: (signal: AbortSignal, subscriber: WorkSubscriber<R>) => Promise<unknown>,
+): Observable<R> {
+  const values$ = new Observable<R>(subscriber => {
+    const [stop, unsubscribe] = [new AbortController(), new AbortController()]
+    // AbortSignal.any would leave an entry in a long-lived signal for each subscription.
+    const unlisten = outer && onAbort(outer, () => stop.abort(outer.reason))
+    if (outer?.aborted) stop.abort(outer.reason)
+    call(stop.signal, { next: value => subscriber.next(value), unsubscribed: unsubscribe.signal }).then(
+      () => subscriber.complete(),
+      error => subscriber.error(error),
+    )
+    return () => {
+      unlisten?.()
+      // Without a reason, each abort would create an error with a stack.
+      stop.abort('unsubscribed')
+      unsubscribe.abort('unsubscribed')
+    }
+  })
+  return inSubscriberContext(values$)
+}
+
+export function checkedObservable<R>(call: 'run' | 'lead', result: unknown, path: string): Observable<R> {
+  if (isObservable(result)) return result as Observable<R>
+  throw badArguments(`${call}$: work must return an observable. For any other function, use ${call}`, path)
+}
+
+/** The caller gets the result, and may have meant that. So it only warns. */
+export function warnOfUnfinished(call: 'run' | 'lead', result: unknown, lease: Lease): void {
+  if (!isUnfinished(result)) return
+  const [what, remedy] = isPromiseList(result)
+    ? ['a list of promises', 'Return Promise.all(list)']
+    : [isObservable(result) ? 'an observable' : 'a subscription', `Return the observable to ${call}$ instead`]
+  const message = `the function of ${call} has returned ${what}, whose work runs without the lease. ${remedy}`
+  callbackLog(lease.internals).warnOnce(message, { path: parentOf(lease.path) })
+}
+
+function checkedRunTimeout(call: string, options: LockRunOptions, path: string): number | undefined {
+  // `acquire` refuses options that are no object.
+  const runTimeoutMs = options?.runTimeoutMs
+  if (runTimeoutMs === undefined || isWhole(runTimeoutMs, 1, TIMER_MS_MAX)) return runTimeoutMs
+  throw badArguments(`${call}: runTimeoutMs must be a whole number from 1 to ${TIMER_MS_MAX}`, path)
+}
+
+function waitOptionsIn(options: LockRunOptions): WaitOptions {
+  if (!Object.hasOwn(options ?? {}, 'runTimeoutMs')) return options
+  const { runTimeoutMs: _, ...others } = options
+  return others
+}
+
+async function limited<R>(work: Work<R>, lease: Lease, runTimeoutMs: number, site: CallbackSite): Promise<R> {
+  let result!: R
+  let isAwaited = true
+  const call = async (): Promise<undefined> => {
+    try {
+      result = await work(lease)
+    } catch (error) {
+      if (!isAwaited && !isInterruption(error, lease.ownSignal)) callbackLog(lease.internals).failed(site, error)
+      throw error
+    }
+  }
+  const timeout = await withRunTimeout(lease.internals, { runTimeoutMs, lease, site, fields: {} }, call).finally(() => {
+    isAwaited = false
+  })
+  if (timeout !== undefined) throw timeout
+  return result
+}

@@ -1,0 +1,84 @@
+/**
+ * Waits for the work that a function has returned, in the recipes that have no use for its result.
+ * - An observable is subscribed to, and a list of promises is awaited.
+ * - Unsubscribing does not stop a promise. So a graceful stop lets the work end, wherever it can end.
+ */
+import { Observable, type Subscription } from 'rxjs'
+import { callbackLog } from '../../client/session/callback.js'
+import { STOP_WORK_MS } from '../../model/timing.js'
+import { parentOf } from '../../model/tree/path.js'
+import { isObservableWork, isOpenSubscription, isPromiseList } from '../../platform/returned-work.js'
+import type { Lease } from '../lease/lease.js'
+import { ObservableWork } from './observable-work.js'
+
+const SUBSCRIBED =
+  'a function has returned a subscription, so it counts as done while its work goes on. ' +
+  'Return the observable, and do not subscribe to it'
+const NOT_ENDED =
+  `an observable has not ended ${STOP_WORK_MS} ms after its lease's signal, and is unsubscribed. Its function reads ` +
+  "lease.signal, so end it with takeUntil(fromEvent(lease.signal, 'abort'))"
+
+/** Resolves with all values. Unlike `Promise.all`, it waits for the others after a failure. */
+export async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
+  const results = await Promise.allSettled(list)
+  return results.map(result => {
+    if (result.status === 'rejected') throw result.reason
+    return result.value
+  })
+}
+
+/** For work that ends by itself, such as that on an item. Resolves with its answer. */
+export async function runToEnd(result: unknown, lease: Lease, path: string | undefined): Promise<unknown> {
+  if (isObservableWork(result)) return new ObservableWork(lease).subscribe(result)
+  if (isPromiseList(result)) return allEnded(result)
+  // It may be meant never to end, so a wait could stop the worker.
+  if (isOpenSubscription(result)) callbackLog(lease.internals).warnOnce(SUBSCRIBED, { path })
+  return result
+}
+
+/** For work that lasts as long as its lease, such as that on a share. A subscription ends with the lease too. */
+export async function runWhileHeld(work: () => unknown, lease: Lease): Promise<void> {
+  const readsBefore = lease.signalReads
+  const result = await work()
+  if (isPromiseList(result)) await allEnded(result)
+  else if (isObservableWork(result)) await subscribeWhileHeld(result, lease, readsBefore)
+  else if (isOpenSubscription(result))
+    await subscribeWhileHeld(untilClosed(result), lease, readsBefore).finally(() => result.unsubscribe())
+}
+
+/**
+ * Resolves when `work$` completes, or the lease ends. It is unsubscribed when the lease's signal aborts. Work that has
+ * read that signal may end itself, as with `takeUntil` before `concatMap`, and gets time for that.
+ *
+ * @param readsBefore the lease's `signalReads` before the application's function was called
+ */
+export async function subscribeWhileHeld<R>(
+  work$: Observable<R>,
+  lease: Lease,
+  readsBefore: number,
+  subscriber?: WorkSubscriber<R>,
+): Promise<void> {
+  const work = new ObservableWork(lease)
+  const graceMs = (): number => (lease.signalReads > readsBefore ? STOP_WORK_MS : 0)
+  const late = (): void => callbackLog(lease.internals).warnOnce(NOT_ENDED, { path: parentOf(lease.path) })
+  if (subscriber) work.cancelAt(subscriber.unsubscribed)
+  work.cancelAt(lease.ownSignal, graceMs, late)
+  try {
+    await work.subscribe(work$, subscriber?.next)
+  } catch (error) {
+    if (!work.isCancelled) throw error
+  }
+}
+
+/** The subscriber of `run$` or `lead$`. */
+export interface WorkSubscriber<R> {
+  readonly next: (value: R) => void
+  readonly unsubscribed: AbortSignal
+}
+
+function untilClosed(subscription: Subscription): Observable<never> {
+  return new Observable(subscriber => {
+    subscription.add(() => subscriber.complete())
+    return () => subscription.unsubscribe()
+  })
+}

@@ -1,0 +1,448 @@
+/** What becomes of an observable, a subscription or a list of promises that a function returns, on virtual time. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { expect } from 'chai'
+import {
+  BehaviorSubject,
+  defer,
+  finalize,
+  firstValueFrom,
+  fromEvent,
+  lastValueFrom,
+  map,
+  NEVER,
+  Observable,
+  of,
+  repeat,
+  take,
+  takeUntil,
+  tap,
+  toArray,
+} from 'rxjs'
+import { type Client, durable, json, type Logger, Peer, ZooKeeperError } from '../../../lib/index.js'
+import { logLine } from '../../../lib/platform/logger.js'
+import {
+  Bus,
+  type Lease,
+  Lock,
+  lead,
+  lead$,
+  MultiLock,
+  Partition,
+  Queue,
+  Schedule,
+  Semaphore,
+  untilShutdown,
+} from '../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { contentOf, record, resultOf } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
+
+const EACH_SECOND = '* * * * * *'
+
+describe('work that a function returns', () => {
+  let ensemble: Ensemble
+  let zk: Client<unknown>
+  let lock: Lock
+  let lines: string[]
+  let active: number
+  const write: Logger['warn'] = (message, fields) => void lines.push(logLine(message, fields))
+  const logger: Logger = { debug() {}, info() {}, warn: write, error: write }
+
+  beforeEach(async () => {
+    lines = []
+    ensemble = await openEnsemble(3, { seed: 1, logger: () => logger })
+    zk = await ensemble.client(1, { codec: json })
+    lock = new Lock(zk, '/lock')
+    lines.length = active = 0
+  })
+  afterEach(() => ensemble.close())
+
+  const sleep = (ms: number) => new Promise<string>(resolve => ensemble.clockOf(1).schedule(ms, () => resolve('done')))
+  const after$ = (ms: number) => defer(() => sleep(ms))
+  const endless$ = new Observable<never>(() => {
+    active++
+    return () => active--
+  })
+  const untilAbort = <T>({ signal }: Pick<Lease, 'signal'>) => takeUntil<T>(fromEvent(signal, 'abort'))
+
+  describe('run$', () => {
+    /** Aborts the signal while the work runs. */
+    async function stopped(work: (lease: Lease) => Observable<unknown>) {
+      const stop = new AbortController()
+      const seen = record(lock.run$(work, { signal: stop.signal }))
+      await ensemble.advance(100)
+      stop.abort()
+      const since = ensemble.clock.now()
+      await ensemble.until(() => seen.ends[0] !== undefined)
+      return { values: seen.values, end: seen.ends[0], seconds: Math.round((ensemble.clock.now() - since) / 1000) }
+    }
+
+    it('lets work finish after its signal, and completes', async () => {
+      expect(await stopped(() => after$(1000))).to.deep.equal({ values: ['done'], end: 'complete', seconds: 1 })
+    })
+
+    it('fails if the work has read the signal, and so may have ended early', async () => {
+      const seen = await stopped(lease => after$(1000).pipe(untilAbort(lease)))
+      expect(seen).to.deep.equal({ values: [], end: 'ABORTED', seconds: 0 })
+    })
+
+    it('unsubscribes from endless work 5 s after its signal, and fails', async () => {
+      expect(await stopped(() => endless$)).to.deep.equal({ values: [], end: 'ABORTED', seconds: 5 })
+      expect([active, await contentOf(zk, '/lock')]).to.deep.equal([0, []])
+    })
+
+    it('begins no work if the signal aborts or the lease is lost while an async function runs', async () => {
+      const stop = new AbortController()
+      const acts = { ABORTED: () => stop.abort(), LEASE_LOST: (lease: Lease) => zk.delete(lease.path) }
+      let begun = 0
+      for (const [code, act] of Object.entries(acts).reverse()) {
+        const work = async (lease: Lease) => {
+          await act(lease)
+          await sleep(100)
+          return defer(() => of(begun++))
+        }
+        await refused(ensemble.run(lastValueFrom(lock.run$(work, { signal: stop.signal }))), code as 'ABORTED')
+      }
+      expect(begun).to.equal(0)
+    })
+
+    it('passes on no partial result that the abort of a loss or of runTimeoutMs causes', async () => {
+      const partial = (lease: Lease) => endless$.pipe(untilAbort(lease), toArray())
+      await refused(ensemble.run(firstValueFrom(lock.run$(partial, { runTimeoutMs: 100 }))), 'OPERATION_TIMEOUT')
+      const lost = resultOf(firstValueFrom(lock.run$(partial)))
+      await ensemble.until(() => active === 1)
+      await zk.close()
+      expect(await lost).to.equal('LEASE_LOST')
+    })
+
+    it('leaves the wait queue when a waiter unsubscribes', async () => {
+      const lease = await lock.acquire()
+      const waiting = lock.run$(() => endless$).subscribe()
+      await ensemble.advance(100)
+      waiting.unsubscribe()
+      await lease.release()
+      await ensemble.advance(100)
+      expect([active, await contentOf(zk, '/lock'), lines]).to.deep.equal([0, [], []])
+    })
+
+    it('aborts lease.signal and ends the work at once when it is unsubscribed', async () => {
+      let signal!: AbortSignal
+      const running = lock.run$(lease => endless$.pipe(tap({ subscribe: () => (signal = lease.signal) }))).subscribe()
+      await ensemble.until(() => active === 1)
+      running.unsubscribe()
+      expect([active, signal.aborted]).to.deep.equal([0, true])
+    })
+
+    it('can end a source that emits synchronously for ever', async () => {
+      const two$ = lock.run$(() => of(1).pipe(repeat())).pipe(take(2), toArray())
+      expect(await ensemble.run(lastValueFrom(two$))).to.deep.equal([1, 1])
+    })
+
+    it('logs a teardown that throws, and still releases the lock', async () => {
+      const broken$ = NEVER.pipe(finalize(() => JSON.parse('{')))
+      await refused(ensemble.run(lastValueFrom(lock.run$(() => broken$, { runTimeoutMs: 10 }))), 'OPERATION_TIMEOUT')
+      expect(lines.join()).to.include('unsubscribing from work failed')
+      expect(await contentOf(zk, '/lock')).to.deep.equal([])
+    })
+
+    it('takes permits of a semaphore', async () => {
+      const semaphore = new Semaphore(zk, '/permits', { permits: 3 })
+      for (const _ of [1, 2]) record(semaphore.run$(() => endless$, { permits: 2 }))
+      await ensemble.advance(1000)
+      expect(active).to.equal(1)
+    })
+  })
+
+  describe('run with runTimeoutMs', () => {
+    it('counts from the grant, and logs an error that comes after the limit', async () => {
+      void lock.run(() => sleep(1000))
+      const late = async () => JSON.parse(await sleep(600))
+      expect(await ensemble.run(lock.run(() => sleep(400), { runTimeoutMs: 500 }))).to.equal('done')
+      await refused(ensemble.run(lock.run(late, { runTimeoutMs: 500 })), 'OPERATION_TIMEOUT')
+      await ensemble.advance(200)
+      expect(lines.at(-1)).to.include('SyntaxError')
+    })
+
+    it('gives an error in time only to its caller', async () => {
+      const failed = await lock.run(() => JSON.parse('{'), { runTimeoutMs: 500 }).catch(error => error.name)
+      expect([failed, lines]).to.deep.equal(['SyntaxError', []])
+    })
+  })
+
+  describe('lead$', () => {
+    it('K19: passes on no value of a timer that runs first after a stall', async () => {
+      const seen = record(
+        lead$(zk, '/lead', () => new Observable(all => ensemble.clockOf(1).schedule(200, () => all.next(1)))),
+      )
+      await ensemble.advance(100)
+      ensemble.pause(1)
+      await ensemble.advance(30_000)
+      ensemble.resume(1)
+      await ensemble.advance(1)
+      expect(seen.values).to.deep.equal([])
+    })
+
+    it('unsubscribes at its signal, or 5 s later with one warning if the work has read lease.signal', async () => {
+      const stop = new AbortController()
+      const works = [() => endless$, ...[1, 2].map(() => (lease: Lease) => lease.signal && endless$)]
+      const seen = works.map((work, at) => record(lead$(zk, `/lead-${at}`, work, { signal: stop.signal })))
+      await ensemble.until(() => active === 3)
+      stop.abort()
+      expect(active).to.equal(2)
+      await ensemble.advance(5100)
+      expect([active, ...seen.map(({ ends }) => ends[0])]).to.deep.equal([0, 'complete', 'complete', 'complete'])
+      expect(lines).to.have.length(1)
+      expect(lines[0]).to.include('takeUntil')
+    })
+
+    it('fails with the error of its work, also if that has the code CLOSED', async () => {
+      const closed = () => Promise.reject(new ZooKeeperError('CLOSED', 'another client'))
+      await refused(ensemble.run(lastValueFrom(lead$(zk, '/lead', () => defer(closed)))), 'CLOSED')
+    })
+
+    it('fails with SESSION_EXPIRED if the client does not renew its session', async () => {
+      const seen = record(lead$(zk, '/lead', () => endless$))
+      await ensemble.until(() => active === 1)
+      ensemble.pause(1)
+      await ensemble.advance(60_000)
+      ensemble.resume(1)
+      await ensemble.until(() => seen.ends[0] !== undefined)
+      expect([active, seen.ends[0]]).to.deep.equal([0, 'SESSION_EXPIRED'])
+    })
+  })
+
+  it('run$ and lead$ refuse wrong arguments at the call, and a result that is no observable', async () => {
+    const work = () => of(1)
+    const calls = [
+      () => lock.run$(of(1) as never),
+      () => lock.run$(work, { runTimeoutMs: 0 }),
+      () => lock.run$(work, { permits: 1 } as never),
+      () => lock.run$(work, { signal: {} as never }),
+      () => lead$(zk, 'lead', work),
+      () => lead$(zk, '/lead', of(1) as never),
+      () => lead$(zk, '/lead', work, { runTimeoutMs: 1 } as never),
+    ]
+    for (const call of calls) expect(call, `${call}`).to.throw('BAD_ARGUMENTS')
+    await refused(lock.run(work, { runTimeoutMs: 1.5 }), 'BAD_ARGUMENTS')
+    for (const wrong$ of [lock.run$(async () => 1 as never), lead$(zk, '/lead', () => 1 as never)])
+      await refused(ensemble.run(lastValueFrom(wrong$)), 'BAD_ARGUMENTS')
+  })
+
+  it('run$ and lead$ have the type of the values of their work', async () => {
+    type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
+    const has =
+      <Expected>() =>
+      <Given>(values$: Observable<Given>, _isSame: Same<Given, Expected>) =>
+        ensemble.run(lastValueFrom(values$))
+    const values = [
+      await has<number>()(
+        lock.run$(({ path }) => of(path).pipe(map(() => 1))),
+        true,
+      ),
+      await has<string>()(
+        new MultiLock(zk, ['/a']).run$(async () => after$(1)),
+        true,
+      ),
+      await has<Date>()(
+        new Semaphore(zk, '/b', { permits: 1 }).run$(() => of(new Date(0)), { permits: 1 }),
+        true,
+      ),
+      await has<number | string>()(
+        lead$(zk, '/c', ({ fence }) => (fence > 0 ? of(2) : after$(1))),
+        true,
+      ),
+    ]
+    expect(values).to.deep.equal([1, 'done', new Date(0), 2])
+  })
+
+  it('is subscribed to in the context of its own caller', async () => {
+    const tenant = new AsyncLocalStorage<string>()
+    const seen: unknown[] = []
+    const work = () => defer(async () => seen.push(tenant.getStore()))
+    const [queue, bus] = [new Queue(zk, '/queue'), await ensemble.run(Bus.open(zk, '/bus'))]
+    await queue.put(1)
+    await ensemble.run(
+      tenant.run('own', async () => {
+        await resultOf(queue.work(work, { timeout: 0 }))
+        await lastValueFrom(lock.run$(work))
+        await lastValueFrom(lead$(zk, '/lead', work))
+        await bus.serve('s', work)
+      }),
+    )
+    await ensemble.run(bus.request('s', 'key', 1))
+    await ensemble.run(bus.close())
+    tenant.disable()
+    expect(seen).to.deep.equal(['own', 'own', 'own', 'own'])
+  })
+
+  describe('an item or a run', () => {
+    let queue: Queue<unknown>
+    beforeEach(async () => {
+      queue = new Queue(zk, '/queue')
+      await queue.put('mail')
+    })
+
+    it('is unsubscribed at runTimeoutMs, also after a graceful stop', async () => {
+      const stop = new AbortController()
+      const schedule = await Schedule.open(zk, '/schedule', EACH_SECOND, { runTimeoutMs: 3000 })
+      const { signal } = stop
+      const all = [queue.work(() => endless$, { runTimeoutMs: 3000, signal }), schedule.run(() => endless$, { signal })]
+      await ensemble.until(() => active === 2)
+      stop.abort()
+      await ensemble.run(Promise.all(all))
+      expect([active, await queue.size()]).to.deep.equal([0, 1])
+      expect((await firstValueFrom(schedule.state$)).last?.outcome).to.equal('failed')
+    })
+
+    it('is unsubscribed when its znode is deleted', async () => {
+      const paths: string[] = []
+      void resultOf(queue.work(({ lease }) => paths.push(lease.path) === 1 && endless$))
+      await ensemble.until(() => active === 1)
+      await zk.delete(paths[0]!)
+      await ensemble.advance(100)
+      expect([active, lines]).to.deep.equal([0, []])
+    })
+
+    it('goes on after item.done() and a loss of the session, and until close()', async () => {
+      const done = async (item: { done(): Promise<void> }) => item.done().then(() => endless$)
+      const other = await ensemble.client(2, { codec: json })
+      await queue.put('another')
+      for (const client of [zk, other]) void resultOf(new Queue(client, '/queue').work(done))
+      await ensemble.until(() => active === 2)
+      ensemble.pause(1)
+      await ensemble.advance(60_000)
+      ensemble.resume(1)
+      await ensemble.advance(5000)
+      expect(active).to.equal(2)
+      await other.close()
+      expect(active).to.equal(1)
+    })
+
+    it('is logged if it never ends', async () => {
+      void resultOf(queue.work(() => endless$))
+      await ensemble.advance(310_000)
+      expect(lines.join()).to.include('the handler of a queue has not ended')
+    })
+
+    it('waits for a whole list of promises, also after one has failed', async () => {
+      const began: number[] = []
+      const handle = () => [began.push(ensemble.clock.now()), Promise.reject(new Error('a bug')), sleep(5000)]
+      void resultOf(queue.work(handle))
+      await ensemble.until(() => began.length === 2)
+      expect(began[1]! - began[0]!).to.be.above(5000)
+    })
+
+    it('does not wait for a subject, a store or an actor', async () => {
+      const subject = new BehaviorSubject(1)
+      const actor = { subscribe: () => expect.fail('subscribed'), '@@observable': () => actor }
+      const results = [subject, subject.asObservable(), actor, expect(1).to.equal(1)]
+      await queue.putAll([2, 3, 4])
+      await ensemble.run(resultOf(queue.work(() => results.pop(), { timeout: 0 })))
+      expect([await queue.size(), subject.observed, lines]).to.deep.equal([0, false, []])
+    })
+  })
+
+  describe('a service', () => {
+    it('fails a request whose observable loses the lease, and ends onRelease after 60 s', async () => {
+      const bus = await ensemble.run(Bus.open(zk, '/bus'))
+      const service = await ensemble.run(bus.serve('s', () => endless$, { onRelease: () => endless$ }))
+      const answer = bus.request('s', 'key', 1).catch(error => error.cause.code)
+      await ensemble.until(() => active === 1)
+      await zk.delete(service.leaseOf('key')!.path)
+      expect(await ensemble.run(answer)).to.equal('LEASE_LOST')
+      await ensemble.advance(1000)
+      expect(active).to.equal(1)
+      await ensemble.advance(60_000)
+      expect(active).to.equal(0)
+      await ensemble.run(zk.close())
+      await ensemble.advance(5000)
+      expect(active).to.equal(0)
+    })
+  })
+
+  it('a share waits for a list of promises before it moves', async () => {
+    const stop = new AbortController()
+    const running = new Partition(zk, '/p', 1).run(() => [sleep(9000)], { signal: stop.signal })
+    await ensemble.advance(1000)
+    stop.abort()
+    const since = ensemble.clock.now()
+    await ensemble.run(running)
+    expect(ensemble.clock.now() - since).to.be.above(7000)
+  })
+
+  describe('warns once', () => {
+    const timer = () => setInterval(() => undefined, 1e6).unref()
+    const listen = ({ signal }: Lease) => signal.addEventListener('abort', () => undefined)
+    const onItem = async (handle: () => unknown) => {
+      await new Queue(zk, '/queue').put(1)
+      await resultOf(new Queue(zk, '/queue').work(handle, { timeout: 0 }))
+    }
+    const onShares = async () => {
+      const stop = new AbortController()
+      const report = async () => {
+        stop.abort()
+        return endless$
+      }
+      await new Partition(zk, '/p', 1).run(() => undefined, { signal: stop.signal, onShares: report as never })
+    }
+    const mistakes: Record<string, [() => Promise<unknown>, string]> = {
+      'an observable of run': [() => lock.run(() => endless$), 'run$'],
+      'a subscription of run': [() => lock.run(() => NEVER.subscribe()), 'run$'],
+      'a list of run': [() => lock.run(() => [undefined, sleep(1)]), 'Promise.all'],
+      'an observable of lead': [() => lead(zk, '/lead', async () => endless$), 'lead$'],
+      'a subscription of lead': [() => lead(zk, '/lead', () => NEVER.subscribe()), 'lead$'],
+      'a list of lead': [() => lead(zk, '/lead', () => [sleep(1)]), 'Promise.all'],
+      'a timer of lead': [() => lead(zk, '/lead', timer).then(clearInterval), 'await lease.lost'],
+      'a listener of lead': [() => lead(zk, '/lead', listen), 'await lease.lost'],
+      'a listener of an async lead': [() => lead(zk, '/lead', async lease => listen(lease)), 'await lease.lost'],
+      'a subscription of an item': [() => onItem(() => NEVER.subscribe()), 'Return the observable'],
+      'an observable of onShares': [onShares, 'lastValueFrom'],
+      'an observable of durable': [() => durable(zk, () => endless$), 'lastValueFrom'],
+      'an observable of untilShutdown': [() => untilShutdown(zk, () => endless$), 'forEach'],
+      'a list of untilShutdown': [() => untilShutdown(zk, () => [sleep(1)]), 'Promise.all'],
+      'a subscription beside a peer': [() => untilShutdown(ensemble.peers.get(1)!, () => NEVER.subscribe()), 'forEach'],
+    }
+    for (const [name, [make, remedy]] of Object.entries(mistakes))
+      it(`of ${name}`, async () => {
+        await ensemble.run(make().then(make))
+        expect(lines, lines.join('\n')).to.have.length(1)
+        expect([lines[0]!.includes(remedy), active]).to.deep.equal([true, 0])
+      })
+
+    it('of an observable of audit, and health() names one of the logger', async () => {
+      const options = { id: 1, dataDir: ':memory:', logger: { ...logger, info: () => endless$ }, audit: () => endless$ }
+      await using peer = await Peer.open(options)
+      await (await peer.client()).addAuth('digest', 'ada:secret')
+      expect(lines.filter(line => line.includes('audit events has returned an observable'))).to.have.length(1)
+      expect(
+        peer
+          .health()
+          .causes.map(({ message }) => message)
+          .join(),
+      ).to.include('has returned an observable')
+    })
+
+    it('of no right program, and the caller gets its result', async () => {
+      const stop = new AbortController()
+      const stopAndListen = (lease: Lease) => {
+        stop.abort()
+        listen(lease)
+      }
+      const subject = new BehaviorSubject(1)
+      await ensemble.run(async () => {
+        await lead(zk, '/lead', async lease => listen(lease) ?? (await zk.sync()))
+        await lead(zk, '/lead', ({ signal }) => zk.exists('/', { signal }))
+        await lead(zk, '/lead', stopAndListen, { signal: stop.signal })
+        await lock.run(() => of(1).subscribe())
+        await lock.run(() => [{}, null])
+        expect(await lock.run(() => subject)).to.equal(subject)
+      })
+      expect(lines).to.deep.equal([])
+      expect(await lock.run(() => endless$)).to.equal(endless$)
+    })
+  })
+
+  it('an error about a name advises encodeURIComponent', () => {
+    expect(() => new Lock(zk, '/locks/https://example.org')).to.throw('encodeURIComponent')
+  })
+})
