@@ -195,6 +195,20 @@ describe('work that a function returns', () => {
       expect(lines[0]).to.include('takeUntil')
     })
 
+    it('ends work that has read lease.signal at once when it is unsubscribed, and logs nothing', async () => {
+      const seen = record(lead$(zk, '/lead', lease => lease.signal && endless$))
+      await ensemble.until(() => active === 1)
+      seen.stop()
+      expect(active).to.equal(0)
+      await ensemble.advance(100)
+      expect([await contentOf(zk, '/lead'), lines]).to.deep.equal([[], []])
+    })
+
+    it('completes without a leadership if its signal has already aborted', async () => {
+      const none$ = lead$(zk, '/lead', () => of(1), { signal: AbortSignal.abort() })
+      expect(await ensemble.run(lastValueFrom(none$.pipe(toArray())))).to.deep.equal([])
+    })
+
     it('fails with the error of its work, also if that has the code CLOSED', async () => {
       const closed = () => Promise.reject(new ZooKeeperError('CLOSED', 'another client'))
       await refused(ensemble.run(lastValueFrom(lead$(zk, '/lead', () => defer(closed)))), 'CLOSED')
@@ -368,6 +382,17 @@ describe('work that a function returns', () => {
     const since = ensemble.clock.now()
     await ensemble.run(running)
     expect(ensemble.clock.now() - since).to.be.above(7000)
+  })
+
+  it('a subscription ends also if its share has moved before the function returned it', async () => {
+    const stop = new AbortController()
+    const work = async () => {
+      stop.abort()
+      await sleep(100)
+      return endless$.subscribe()
+    }
+    await ensemble.run(new Partition(zk, '/p', 1).run(work, { signal: stop.signal }))
+    expect(active).to.equal(0)
   })
 
   describe('warns once', () => {
