@@ -16,6 +16,7 @@ import {
   wholeNumber,
 } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
+import type { Lease } from '../lease/lease.js'
 import { awaitWithin } from '../lease/once.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait, unlessAborted, type WaitOptions, withLimits } from '../lease/scope.js'
@@ -185,7 +186,7 @@ export class Bus<T> implements AsyncDisposable {
    */
   async serve(
     service: string,
-    handler: (...given: Parameters<BusHandler<T>>) => ReturnType<BusHandler<T | Observable<T> | Observable<void>>>,
+    handler: (key: string, request: T, lease: Lease) => ReturnType<BusHandler<T | Observable<T> | Observable<void>>>,
     options: ServeOptions = {},
   ): Promise<BusService> {
     checkService(service, this.path)

@@ -19,7 +19,7 @@ const NOT_ENDED =
   "lease.signal, so end it with takeUntil(fromEvent(lease.signal, 'abort'))"
 
 /** Resolves with all values. Unlike `Promise.all`, it waits for the others after a failure. */
-export async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
+async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
   const results = await Promise.allSettled(list)
   return results.map(result => {
     if (result.status === 'rejected') throw result.reason
