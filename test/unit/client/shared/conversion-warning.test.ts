@@ -23,7 +23,6 @@ const CONVERTING: Record<string, Example> = {
   'a clamped number': [z.number().transform(n => Math.min(n, 5)), 9],
   'seconds as a date': [z.number().transform(seconds => new Date(seconds * 1000)), 30],
   'a set': [z.array(z.string()).transform(all => new Set(all)), ['a']],
-  'a converted default': [z.object({ hold: ms.prefault(5) }), {}],
   'a negation': [
     z.array(z.object({ id: z.number(), on: z.boolean().transform(on => !on) })),
     [true, false].map((on, id) => ({ id, on })),
@@ -52,13 +51,30 @@ const CONVERTING: Record<string, Example> = {
   ],
   'a filter of nulls': [z.array(z.number().nullable()).transform(all => all.filter(Boolean)), [1, null]],
   'a filter of duplicates': [z.array(z.number()).transform(all => [...new Set(all)]), [1, 1]],
+  'a conversion in a sorted list': [z.array(ms).transform(all => all.toSorted()), [2, 1]],
+}
+
+/** Their output cannot be told from that of a conversion. */
+const REPLACING: Record<string, Example> = {
+  'a fallback of an item': [z.array(z.number().catch(0)), ['x']],
+  'an emptied derived list': [Show.transform(show => ({ ...show, open: [] })), { free: 0, open: [1] }],
+  'a fallback': [z.object({ is: z.literal('new').catch('new') }), { is: 'paid' }],
+  'an outdated derived field': [Show.transform(show => ({ ...show, isOpen: isOpen(show) })), { free: 0, isOpen: true }],
+  'an outdated derived list': [
+    z.object({ all: z.array(Show) }).transform(({ all }) => ({ all, open: all.filter(isOpen) })),
+    { all: shows, open: shows },
+  ],
+}
+
+/** Their output cannot be told from a default, or from stripped fields. */
+const UNNOTICED: Record<string, Example> = {
+  'a converted default': [z.object({ hold: ms.prefault(5) }), {}],
   'a filter of a record': [
     z
       .record(z.string(), Show)
       .transform(all => Object.fromEntries(Object.entries(all).filter(([, show]) => isOpen(show)))),
     { ...shows },
   ],
-  'a conversion in a sorted list': [z.array(ms).transform(all => all.toSorted()), [2, 1]],
 }
 
 const CHECKING: Record<string, Example> = {
@@ -76,8 +92,6 @@ const CHECKING: Record<string, Example> = {
     z.object({ most: z.number().nullable().default(Infinity), level: z.string().toLowerCase().default('INFO') }),
     {},
   ],
-  'a fallback of an item': [z.array(z.number().catch(0)), ['x']],
-  'an emptied derived list': [Show.transform(show => ({ ...show, open: [] })), { free: 0, open: [1] }],
   'a default for null': [
     z.object({
       n: z
@@ -87,7 +101,6 @@ const CHECKING: Record<string, Example> = {
     }),
     { n: null },
   ],
-  'a fallback': [z.object({ is: z.literal('new').catch('new') }), { is: 'paid' }],
   dates: [z.array(z.coerce.date()), [DAY, `${DAY}T01:00:00+01:00`, 1.8e12]],
   'sorted dates': [z.array(z.coerce.date()).transform(all => all.toSorted((a, b) => +a - +b)), [DAY, 5]],
   trimming: [z.array(z.string().trim().toLowerCase()), [' A ']],
@@ -101,12 +114,15 @@ const CHECKING: Record<string, Example> = {
     Show.strict().transform(show => ({ ...show, isOpen: isOpen(show) })),
     { free: 1 },
   ],
-  'an outdated derived field': [Show.transform(show => ({ ...show, isOpen: isOpen(show) })), { free: 0, isOpen: true }],
-  'an outdated derived list': [
-    z.object({ all: z.array(Show) }).transform(({ all }) => ({ all, open: all.filter(isOpen) })),
-    { all: shows, open: shows },
-  ],
   'a field that differs at each read': [Show.transform(show => ({ ...show, age: reads++ })), { free: 1 }],
+  'common defaults beside stripped fields with those values': [
+    z.object({ muted: z.boolean().default(false), tags: z.array(z.string()).default([]), n: z.number().default(0) }),
+    { beta: false, roles: [], logins: 0 },
+  ],
+  'a default that another item has in a stripped field': [
+    z.array(z.object({ users: z.number().default(3) })),
+    [{}, { users: 5, card: 3 }],
+  ],
   'stripped fields': [z.array(Show), [{ free: 1, card: 7, constructor: [1] }]],
 }
 
@@ -143,14 +159,15 @@ describe('the warning of a schema that converts', () => {
 
   for (const call of Object.keys(calls) as (keyof typeof calls)[]) {
     it(`is given once by a ${call}, at any depth`, async () => {
-      for (const [name, example] of Object.entries(CONVERTING))
+      for (const [name, example] of Object.entries({ ...CONVERTING, ...REPLACING }))
         expect(await warningsOf(call, nested(example)), name).to.equal(1)
     })
 
     it(`is not given by a ${call} whose schema checks and fills in`, async () => {
       // The reads of a strict object refuse the derived field that a plain call would store.
-      for (const [name, example] of Object.entries(CHECKING))
-        if (!(name.includes('strict') && call.startsWith('plain')))
+      // A field that differs at each read is outdated once a plain call has stored it.
+      for (const [name, example] of Object.entries({ ...CHECKING, ...UNNOTICED }))
+        if (!(/strict|each read/.test(name) && call.startsWith('plain')))
           expect(await warningsOf(call, nested(example)), name).to.equal(0)
     })
   }
@@ -189,19 +206,6 @@ describe('the warning of a schema that converts', () => {
     }
   })
 
-  it('is given late if a client has made hundreds of schemas', async () => {
-    await world.zk.create('/v', { runs: 0, hold: 3 })
-    const update = async (hold: z.ZodType) => (await calls['plain update'](z.object({ runs: z.number(), hold })))()
-    for (let at = 0; at < 256; at++) {
-      await world.zk.set('/v', { runs: 0 })
-      await update(z.number().default(3))
-    }
-    await update(ms)
-    expect(count()).to.equal(0)
-    for (let at = 0; at < 251; at++) await update(ms)
-    expect(count()).to.equal(1)
-  })
-
   it('is given for each schema of a client, and once for a schema that each call makes anew', async () => {
     await world.zk.create('/v', { runs: 0, hold: 3, wait: 4 })
     for (const name of ['hold', 'hold', 'wait'])
@@ -226,61 +230,43 @@ describe('the warning of a schema that converts', () => {
     expect(count()).to.equal(1)
   })
 
-  describe('after many updates', () => {
-    let parses = 0
-    const Entry = z.object({
-      runs: z.number().refine(() => ++parses),
-      hall: z
-        .string()
-        .transform(hall => (hall === 'W' ? 'west' : hall.trim()))
-        .default('east'),
-      shows: z
-        .array(Show)
-        .transform(all => all.filter(isOpen))
-        .optional(),
-    })
-    async function updateOf() {
-      const map = await sharedMap(world.zk, '/m', { schema: Entry })
-      return async (stored: object, times = 1, change = step) => {
-        await world.zk.set('/m/a', { runs: 0, ...stored }, { upsert: true, parents: true })
-        const before = parses
-        await Promise.all(Array.from({ length: times }, () => map.update('a', change)))
-        return parses - before
-      }
+  it('is given by the first update whose stored value shows the conversion', async () => {
+    const hall = z.string().transform(hall => (hall === 'W' ? 'west' : hall.trim()))
+    const map = await sharedMap(world.zk, '/m', { schema: z.object({ runs: z.number(), hall }) })
+    const update = async (stored: object) => {
+      await world.zk.set('/m/a', { runs: 0, ...stored }, { upsert: true, parents: true })
+      await map.update('a', step)
+      return count()
     }
-
-    it('reads the value no more often, and still finds a field that differs in a new way', async () => {
-      const update = await updateOf()
-      const first = await update({})
-      await update({}, 8)
-      expect(await update({})).to.be.below(first - 2)
-      await update({ hall: 'W' })
-      expect(count()).to.equal(1)
-    })
-
-    it('finds a conversion of only some values within 251 updates', async () => {
-      const update = await updateOf()
-      await update({ hall: ' west' }, 8)
-      await update({ hall: 'W' }, 251)
-      expect(count()).to.equal(1)
-    })
-
-    it('warns of a deleted filtered item after it has warned of dropped fields', async () => {
-      const update = await updateOf()
-      for (let at = 0; at < 13; at++) await update({ [`key${at}`]: 1 })
-      await update({ shows: [{ free: 1, card: 'a' }] }, 1, entry => ({ ...entry, shows: [{ free: 2 }] }))
-      expect([world.warnings.length, count()]).to.deep.equal([1, 0])
-      await update({ shows }, 1, entry => ({ ...entry, shows: [...entry.shows, { free: 3 }] }))
-      expect(count()).to.equal(1)
-    })
-
-    it('stops testing for new keys, and still warns when it deletes a filtered item', async () => {
-      const update = await updateOf()
-      const first = await update({ key: 1 })
-      for (let at = 0; at < 12; at++) await update({ [`key${at}`]: 1 })
-      expect(await update({ last: 1 })).to.be.below(first - 2)
-      await update({ shows }, 1, entry => ({ ...entry, shows: [...entry.shows, { free: 3 }] }))
-      expect(count()).to.equal(1)
-    })
+    for (let at = 0; at < 20; at++) expect(await update({ hall: ' west', [`key${at}`]: 1 })).to.equal(0)
+    expect(await update({ hall: 'W' })).to.equal(1)
   })
+
+  it('is given beside that of dropped fields if a shared update deletes a filtered item', async () => {
+    const schema = z.array(Show).transform(all => all.filter(isOpen))
+    await world.zk.create('/v', [{ free: 1, card: 'a' }])
+    const shared = await sharedValue(world.zk, '/v', { schema })
+    await shared.update(() => [{ free: 2 }])
+    expect([world.warnings.length, count()]).to.deep.equal([1, 0])
+    await world.zk.set('/v', shows)
+    await shared.update(all => [...all!, { free: 3 }])
+    expect([world.warnings.length, count()]).to.deep.equal([2, 1])
+  })
+
+  for (const call of ['shared update', 'shared transact'] as const)
+    it(`gives the schema of a ${call} only values that are stored`, async () => {
+      const inputs = new Set<unknown>()
+      const secret = z.unknown().transform(input => (inputs.add(input) ? `plain ${input}` : ''))
+      const schema = z.object({ runs: z.number(), key: secret, hook: secret })
+      expect(await warningsOf(call, [schema, { runs: 0, key: 'a', hook: 'b', card: 7 }])).to.equal(1)
+      expect([...inputs]).to.have.members(['a', 'b'])
+    })
+
+  for (const call of Object.keys(calls) as (keyof typeof calls)[])
+    it(`makes no fallback report a valid value in a ${call}`, async () => {
+      let fallbacks = 0
+      const schema = z.object({ runs: z.number(), at: z.coerce.date(), most: z.number().catch(() => ++fallbacks) })
+      expect(await warningsOf(call, [schema, { runs: 0, at: DAY, most: 3, card: 7 }])).to.equal(0)
+      expect(fallbacks).to.equal(0)
+    })
 })

@@ -56,7 +56,7 @@ describe('the check of a write with a schema', () => {
       const schema = z
         .object({ free: z.number(), hold: z.number().optional() })
         .transform(({ free, hold = free }) => ({ free, hold: hold * 1000 }))
-      expect([await storedBy(call, schema, { free: 3 }, sell), world.warned()]).to.deep.equal([{ free: 2 }, ['codec']])
+      expect([await storedBy(call, schema, { free: 3 }, sell), world.warned()]).to.deep.equal([{ free: 2 }, []])
     })
 
     it(`does not take a converted tuple for a sorted list in a ${call}`, async () => {
@@ -196,6 +196,19 @@ describe('the check of a write with a schema', () => {
     expect(world.warnings).to.deep.equal([])
     for (const call of ['shared update', 'shared transact'] as const) await storedBy(call, Notes, owned, renumber)
     expect(world.warnings.map(each => each.includes('renumbers'))).to.deep.equal([true, true])
+  })
+
+  it('does not take a copy for renumbered if the item that it equals is still there', async () => {
+    const Switches = z.array(z.object({ id: z.string(), on: z.boolean() }))
+    const stored = [true, false].map((on, at) => ({ id: `switch ${at}`, on, owner: at }))
+    const allOff = stored.map(each => ({ ...each, on: false }))
+    const changes = [
+      (all: Value[]) => all.map(each => (each.on ? { ...each, on: false } : each)),
+      (all: Value[]) => all.map(each => ({ ...each, on: false })),
+    ]
+    for (const call of ['shared update', 'shared transact'] as const)
+      for (const change of changes) expect(await storedBy(call, Switches, stored, change)).to.deep.equal(allOff)
+    expect(world.warnings).to.deep.equal([])
   })
 
   it('gives no item without an id the fields of one that the schema filters out', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { json, sharedValue, withSchema } from '../../../../../lib/index.js'
+import { json, sharedValue, text, withSchema } from '../../../../../lib/index.js'
 import { openEnsemble } from '../../../../../lib/testing/index.js'
 import { RECORDED, recordedOutcomes } from './recorded.js'
 import { type Kind, type Trial, trialsOf } from './trials.js'
@@ -8,12 +8,13 @@ const { TEST_SEED = '1' } = process.env
 /** The search draws another seed, and has more time than the gate. */
 const SCHEMAS = TEST_SEED === '1' ? RECORDED.length : 600
 const SCHEMAS_PER_TEST = 5
+const library = { json, sharedValue, text, withSchema, openEnsemble }
 
 /** @param rules each must hold for each trial */
 async function check(seeds: readonly number[], kind: Kind, rules: (trial: Trial) => Record<string, boolean>) {
   for (const seed of seeds) {
     const recorded = kind === 'any' ? recordedOutcomes(seed) : undefined
-    for (const [at, trial] of (await trialsOf({ json, sharedValue, withSchema, openEnsemble }, seed, kind)).entries()) {
+    for (const [at, trial] of (await trialsOf(library, seed, kind)).entries()) {
       const isNoWorse = recorded === undefined || ['right', recorded[at]].includes(trial.outcome)
       for (const [rule, holds] of Object.entries({ [`as recorded: ${recorded?.[at]}`]: isNoWorse, ...rules(trial) }))
         if (!holds) expect.fail(`not ${rule}\n${trial.report()}`)
@@ -21,9 +22,13 @@ async function check(seeds: readonly number[], kind: Kind, rules: (trial: Trial)
   }
 }
 
-function ofAnySchema({ isAllowed, warnings, converts, convertsStored }: Trial): Record<string, boolean> {
+function ofAnySchema({ isAllowed, warnings, converts, convertsStored, fallsBack }: Trial): Record<string, boolean> {
   const count = warnings.split('Convert in a codec').length - 1
-  return { allowed: isAllowed, 'warned once': !convertsStored || count === 1, quiet: converts || count === 0 }
+  return {
+    allowed: isAllowed,
+    'warned once': !(convertsStored || fallsBack) || count === 1,
+    quiet: converts || fallsBack || count === 0,
+  }
 }
 
 describe('random edits with an older schema', () => {
@@ -35,9 +40,9 @@ describe('random edits with an older schema', () => {
 
     // A plain call drops the fields that its schema does not know, and says so.
     it(`are right if the schema does not convert and items keep their id, from seed ${first}`, () =>
-      check(seeds, 'checking', ({ call, outcome, warnings }) => ({
+      check(seeds, 'checking', ({ call, outcome, warnings, fallsBack }) => ({
         right: outcome === 'right' || (outcome === 'dropped' && call.startsWith('plain')),
-        quiet: !warnings.includes('converts'),
+        'quiet without a fallback': warnings.split('converts').length - 1 === Number(fallsBack),
       })))
 
     it(`are exact with a two-way codec, from seed ${first}`, () =>

@@ -21,7 +21,8 @@ import {
   type Value,
 } from './schemas.js'
 
-export type Library = Pick<typeof Main, 'json' | 'sharedValue' | 'withSchema'> & Pick<typeof Testing, 'openEnsemble'>
+export type Library = Pick<typeof Main, 'json' | 'sharedValue' | 'text' | 'withSchema'> &
+  Pick<typeof Testing, 'openEnsemble'>
 export const CALLS = ['shared update', 'shared transact', 'plain update', 'plain transact'] as const
 type Call = (typeof CALLS)[number]
 
@@ -36,6 +37,10 @@ export interface Trial {
   /** Whether the schema converts, and whether it does so with a field that is stored. */
   readonly converts: boolean
   readonly convertsStored: boolean
+  /** The schema's fallback replaces a stored value. */
+  readonly fallsBack: boolean
+  /** The text of the znode after the call. */
+  readonly bytes: string
   readonly report: () => string
 }
 
@@ -55,7 +60,7 @@ export async function trialsOf(library: Library, seed: number, kind: Kind = 'any
     for (const [style, apply] of Object.entries(STYLES)) {
       const stored = JSON.parse(JSON.stringify(randomStored(shape, draw)))
       const edit = randomEdit(shape, older.parse(stored), draw)
-      const { written, error, warnings } = await writer.write(call, stored, value => apply(value, edit.steps))
+      const { bytes, written, error, warnings } = await writer.write(call, stored, value => apply(value, edit.steps))
       const [own, all] = [older, newer].map(schema => asRead(shape, STYLES.mutation(schema.parse(stored), edit.steps)))
       const outcomeOf = (): Trial['outcome'] => {
         if (error)
@@ -83,6 +88,8 @@ export async function trialsOf(library: Library, seed: number, kind: Kind = 'any
         warnings,
         converts: converts(shape),
         convertsStored: /"(hold|wait|port|tags)"/.test(JSON.stringify(stored)),
+        fallsBack: /"state":"s/.test(JSON.stringify(stored)),
+        bytes,
         report: () => inspect(facts, { depth: null, breakLength: 120 }),
       })
     }
@@ -107,12 +114,12 @@ function keepsConverted(expected: Value, read: Value, stored: Value): boolean {
 }
 
 async function openWriter(
-  { json, openEnsemble, sharedValue, withSchema }: Library,
+  { json, openEnsemble, sharedValue, text, withSchema }: Library,
   options: { readonly schema: ReturnType<typeof schemaOf> } | { readonly codec: Main.Codec<Value> },
 ) {
   const lines: string[] = []
   const ignore = () => undefined
-  const logger = { debug: ignore, info: ignore, error: ignore, warn: (text: string) => lines.push(text) }
+  const logger = { debug: ignore, info: ignore, error: ignore, warn: (line: string) => lines.push(line) }
   const ensemble = await openEnsemble(1, { logger: () => logger })
   let zk = await ensemble.client(1, { codec: json })
   const send = async (call: Call, change: (value: Value) => Value) => {
@@ -129,7 +136,8 @@ async function openWriter(
       if (lines.splice(0).length > 0 && call.startsWith('plain')) zk = await ensemble.client(1, { codec: json })
       await zk.set('/v', stored, { upsert: true })
       const error = await send(call, change).then(ignore, ({ message }: Error) => message)
-      return { written: (await zk.get('/v')).value, error, warnings: lines.join() }
+      const bytes = (await zk.withCodec(text).get('/v')).value!
+      return { bytes, written: JSON.parse(bytes), error, warnings: lines.join() }
     },
     [Symbol.asyncDispose]: () => ensemble.close(),
   }
