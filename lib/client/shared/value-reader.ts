@@ -2,10 +2,11 @@
  * Decodes the data of a shared value or map that has a schema. The check of a write, the mirror and the next update
  * get the same bytes, so the last large value is parsed only once.
  */
+
+import type { Encoded } from '../inference/candidates.js'
 import { type Codec, json } from '../values/codec.js'
 import { isPlainObject } from '../values/frozen.js'
 import { schemaPartsOf, withoutSchema, withSchema } from '../values/schema.js'
-import type { Encoded } from './candidates.js'
 
 const LARGE_BYTES = 1024
 

@@ -1,8 +1,8 @@
 /** Warns once that a schema gives another value than is stored, because an update then has to infer what to store. */
-import type { Codec } from './codec.js'
+import type { Codec } from '../values/codec.js'
+import { schemaPartsOf, withoutSchema } from '../values/schema.js'
 import { convertedPart } from './conversions.js'
 import { nameOfPart, type Path } from './differences.js'
-import { schemaPartsOf, withoutSchema } from './schema.js'
 
 export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 

@@ -12,8 +12,8 @@ import {
   partOf,
   shapeOf,
   withFields,
-} from '../values/differences.js'
-import { idsOf, positionsById } from '../values/item-order.js'
+} from './differences.js'
+import { idsOf, positionsById } from './item-order.js'
 import {
   type Conversions,
   type Copy,
@@ -23,8 +23,8 @@ import {
   idOf,
   itemsOf,
   matchItems,
-} from '../values/item-origins.js'
-import { isFilteredItem, type MisreadFields, unseenParts } from '../values/read-back.js'
+} from './item-origins.js'
+import { isFilteredItem, type MisreadFields, unseenParts } from './read-back.js'
 
 export type { Former }
 

@@ -6,7 +6,9 @@
  * - All else is written as the function has returned it, with a warning if that changes or drops data.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import { type Codec, decodeValue, encodeValue } from './codec.js'
+import { type Codec, decodeValue, encodeValue } from '../values/codec.js'
+import { isPlainObject } from '../values/frozen.js'
+import { withoutSchema } from '../values/schema.js'
 import { type ConversionWarning, MISREAD, type Warn } from './conversion-warning.js'
 import {
   convertedAgain,
@@ -21,7 +23,6 @@ import {
   withFields,
   withParts,
 } from './differences.js'
-import { isPlainObject } from './frozen.js'
 import { inOrderOf } from './item-order.js'
 import { type Conversions, conversionsOf, type Former, itemsOf, matchItems, similarItems } from './item-origins.js'
 import {
@@ -34,7 +35,6 @@ import {
   unseenParts,
   withRenamed,
 } from './read-back.js'
-import { withoutSchema } from './schema.js'
 
 export interface RewriteWarnings {
   /** Warns once for each message. */

@@ -5,7 +5,8 @@
  * The schema may still add defaults, derive fields from others, sort lists, and trim a text or change its case.
  */
 import type { ZooKeeperError } from '../../model/errors.js'
-import { type Codec, type Decoded, decodeValue, tryDecode } from './codec.js'
+import { type Codec, type Decoded, decodeValue, tryDecode } from '../values/codec.js'
+import { withoutSchema } from '../values/schema.js'
 import {
   type Difference,
   differences,
@@ -19,7 +20,6 @@ import {
   withParts,
 } from './differences.js'
 import { inOrderOf, normalized } from './item-order.js'
-import { withoutSchema } from './schema.js'
 
 export interface ReadBack {
   readonly bytes: Uint8Array

@@ -9,6 +9,7 @@
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { type Codec, json } from '../values/codec.js'
+import { withoutSchema } from '../values/schema.js'
 import {
   type Description,
   type Difference,
@@ -20,8 +21,8 @@ import {
   type Path,
   partAt,
   withoutParts,
-} from '../values/differences.js'
-import { inOrderOf } from '../values/item-order.js'
+} from './differences.js'
+import { inOrderOf } from './item-order.js'
 import {
   type EncodingFacts,
   MisreadFields,
@@ -31,8 +32,7 @@ import {
   refused,
   unseenParts,
   withRenamed,
-} from '../values/read-back.js'
-import { withoutSchema } from '../values/schema.js'
+} from './read-back.js'
 import { droppedOf, type Former, givenParts, MATCHINGS, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
