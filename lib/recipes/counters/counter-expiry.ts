@@ -38,6 +38,7 @@ const INTERRUPTIONS: readonly ErrorCode[] = ['ABORTED', 'CLOSED', 'CONNECTION_LO
 
 /** Like `lifeLeftMs`, but it may return less while that is above 0, and a refused write does not fail it. */
 export async function lifeLeftForReadMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
+  noteSeen(znode, stat)
   const [leftMs, seenLeftMs] = [leftByOwnClockMs(znode, stat), leftSinceSeenMs(znode, stat)]
   // A counter that seems to be from the future shows that this clock is behind.
   if (leftMs > SKEW_MS && leftMs <= znode.ttl! + SKEW_MS) return Math.min(leftMs - SKEW_MS, seenLeftMs)
@@ -49,14 +50,21 @@ export async function lifeLeftForReadMs(znode: CountedZnode, stat: Stat, signal?
   }
 }
 
-/** Notes this state of a counter with a `ttl`. Infinite unless its `mtime` is after the time it was first seen. */
-export function leftSinceSeenMs(znode: CountedZnode, stat: Stat): number {
-  const [internals, name] = [internalsOf(znode.zk), chrootOf(znode.zk) + znode.path]
+/** Records when this client first saw this state of a counter with a `ttl`. */
+export function noteSeen(znode: CountedZnode, stat: Stat): void {
+  const internals = internalsOf(znode.zk)
   const seen = firstSeen.get(internals) ?? new FirstSeen()
   firstSeen.set(internals, seen)
-  seen.note(name, stat, internals.clock)
+  seen.note(serverPathOf(znode), stat, internals.clock)
   if (seen.size > SEEN_MAX) seen.delete(seen.keys().next().value!)
-  const mtime = seen.timeBefore(name, stat, internals.clock)
+}
+
+const serverPathOf = ({ zk, path }: CountedZnode): string => chrootOf(zk) + path
+
+/** For a state that `noteSeen` has got. Infinite unless its `mtime` is after the time it was first seen. */
+function leftSinceSeenMs(znode: CountedZnode, stat: Stat): number {
+  const internals = internalsOf(znode.zk)
+  const mtime = firstSeen.get(internals)?.timeBefore(serverPathOf(znode), stat, internals.clock)
   return mtime === undefined ? Number.POSITIVE_INFINITY : leftByOwnClockMs(znode, { ...stat, mtime })
 }
 
@@ -67,6 +75,7 @@ function leftByOwnClockMs({ zk, ttl }: CountedZnode, { mtime }: Stat): number {
 
 /** For how many ms this state of a counter with a `ttl` still counts. It has expired at 0 or less. */
 export async function lifeLeftMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
+  noteSeen(znode, stat)
   const seenLeftMs = leftSinceSeenMs(znode, stat)
   return seenLeftMs <= 0 ? seenLeftMs : Math.min(seenLeftMs, await leftByStampMs(znode, stat, signal))
 }

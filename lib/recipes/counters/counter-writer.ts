@@ -16,7 +16,7 @@ import { joinPath } from '../../model/tree/path.js'
 import { aclFor } from '../lease/protection.js'
 import { answered, inDoubt, Retry, untilDone } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
-import { type CountedZnode, leftSinceSeenMs, lifeLeftMs } from './counter-expiry.js'
+import { type CountedZnode, lifeLeftMs, noteSeen } from './counter-expiry.js'
 
 /** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
 const BATCH_TTL_MS = 1_200_000
@@ -100,7 +100,7 @@ export class CounterWriter {
       try {
         const steps = this.#steps(mine, own !== undefined, amounts, value, stat.version, others)
         const [, after] = await this.#zk.multi(steps)
-        if (this.#znode.ttl !== undefined) leftSinceSeenMs(this.#znode, after as Stat)
+        if (this.#znode.ttl !== undefined) noteSeen(this.#znode, after as Stat)
         if (others.length === 0) this.#remember(valuesAfter(amounts, value).total, after as Stat)
         return value
       } catch (error) {
