@@ -8,7 +8,7 @@
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
 import { afterStale, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
 import type { ChannelHistory } from '../client/channel/znode-history.js'
-import { correctedClock } from '../host/clients/corrected-clock.js'
+import { type CorrectedClock, correctedClock } from '../host/clients/corrected-clock.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause } from '../model/health-causes.js'
 import type { ClientClock, Clock } from '../platform/clock.js'
@@ -32,12 +32,16 @@ export class OpeningChannel implements Channel {
   readonly #onReset = new Set<() => void>()
   #opened: Channel | undefined
   /** That of the last peer, which may have outvoted the machine's. */
-  #wallClock: ClientClock & Partial<Clock>
+  #wallClock: ClientClock & Partial<CorrectedClock>
   #isSettled = false
 
   constructor({ clock, dataBytesMax, warn }: Given, keepsHistory: boolean) {
     this.#wallClock = clock
-    this.clock = correctedClock(clock, () => this.#wallClock.wall!())
+    this.clock = correctedClock(
+      clock,
+      () => this.#wallClock.wall!(),
+      () => this.#wallClock.isWallConfirmed?.() === true,
+    )
     this.dataBytesMax = dataBytesMax
     this.warn = warn
     const history = (): ChannelHistory => {

@@ -7,20 +7,25 @@ import { type CorrectedClock, correctedClock, StepDetector } from '../host/clien
 import type { MajorityClock } from '../host/members/majority-clock.js'
 import type { Clock } from '../platform/clock.js'
 
+const [CORRECTION, IS_CONFIRMED] = [0, 1]
+
 /** For the peer's thread. */
 export function shareCorrection(time: Pick<MajorityClock, 'onVote'>): SharedArrayBuffer {
-  const memory = new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT)
-  const cell = new BigInt64Array(memory)
-  time.onVote(correctionMs => Atomics.store(cell, 0, BigInt(correctionMs)))
+  const memory = new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT)
+  const cells = new BigInt64Array(memory)
+  time.onVote((correctionMs, isConfirmed) => {
+    Atomics.store(cells, CORRECTION, BigInt(correctionMs))
+    Atomics.store(cells, IS_CONFIRMED, isConfirmed ? 1n : 0n)
+  })
   return memory
 }
 
 /** @param checkClock blocks until the peer has read its clock. It may not have noticed a step yet. */
 export function applicationClock(clock: Clock, memory: SharedArrayBuffer, checkClock: () => void): CorrectedClock {
-  const [cell, steps] = [new BigInt64Array(memory), new StepDetector(clock)]
-  return correctedClock(clock, () => {
+  const [cells, steps] = [new BigInt64Array(memory), new StepDetector(clock)]
+  const correctedWall = (): number => {
     // In this order, the correction cannot be for a step that `wall` lacks.
-    const correctionMs = Number(Atomics.load(cell, 0))
+    const correctionMs = Number(Atomics.load(cells, CORRECTION))
     const wall = clock.wall()
     if (!steps.hasStepped(wall)) return wall + correctionMs
     try {
@@ -28,6 +33,7 @@ export function applicationClock(clock: Clock, memory: SharedArrayBuffer, checkC
     } catch {
       // `health()` reports a thread that is silent or has ended.
     }
-    return wall + Number(Atomics.load(cell, 0))
-  })
+    return wall + Number(Atomics.load(cells, CORRECTION))
+  }
+  return correctedClock(clock, correctedWall, () => Atomics.load(cells, IS_CONFIRMED) === 1n)
 }

@@ -9,6 +9,7 @@ import { hasCode, type ZooKeeperError } from '../../model/errors.js'
 import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { queueOf } from '../../model/tree/ticket-paths.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { jitter, pause } from '../../platform/waits.js'
 import { op } from '../calls/transaction.js'
 import { recordedBy } from '../calls/transaction-view.js'
@@ -39,8 +40,8 @@ export class Sweeper {
   readonly #mirror: Mirror<unknown>
   readonly #rule: ExpiryRule
   readonly #usualWaitMs: number
-  /** A member that has just started may not have heard the majority of clocks yet, and a deletion is final. */
-  readonly #firstSweepAt: number
+  /** Until then, a member sweeps only if a majority has confirmed its clock. One of fewer clocks never gets that. */
+  readonly #awaitsMajorityUntil: number
   readonly #stopped = new AbortController()
   /** By name, the time at which the znode in the mirror has expired. */
   readonly #expired = new Map<string, number>()
@@ -58,7 +59,7 @@ export class Sweeper {
     this.#mirror = mirror
     this.#rule = rule
     this.#usualWaitMs = usualWaitMs
-    this.#firstSweepAt = this.#internals.clock.now() + usualWaitMs / 4
+    this.#awaitsMajorityUntil = this.#internals.clock.now() + usualWaitMs / 4
   }
 
   /**
@@ -93,14 +94,24 @@ export class Sweeper {
     if (this.#isSweeping || (this.#next !== undefined && !isUrgent) || this.#stopped.signal.aborted) return
     const { clock, random } = this.#internals
     const meanMs = this.#isRefused ? WAITS_MS.refused : isUrgent ? WAITS_MS.many : this.#usualWaitMs
-    const ms = Math.max(meanMs / 2, this.#firstSweepAt - clock.now()) + jitter(meanMs, random)
+    const ms = meanMs / 2 + jitter(meanMs, random)
     if (this.#next !== undefined && this.#next.at <= clock.now() + ms) return
     this.#next?.cancel()
-    this.#next = { at: clock.now() + ms, cancel: clock.schedule(ms, () => void this.#run()) }
+    const begin = (): void => {
+      this.#next = undefined
+      if (this.#awaitsMajority()) this.#plan(isUrgent)
+      else void this.#run()
+    }
+    this.#next = { at: clock.now() + ms, cancel: clock.schedule(ms, begin) }
+  }
+
+  /** A member that has just started may lead with a wrong clock, and a deletion is final. `connect()` hears no clocks. */
+  #awaitsMajority(): boolean {
+    const clock: ClientClock & { isWallConfirmed?(): boolean } = this.#internals.clock
+    return clock.isWallConfirmed?.() === false && clock.now() < this.#awaitsMajorityUntil
   }
 
   async #run(): Promise<void> {
-    this.#next = undefined
     this.#isSweeping = true
     let hasProgressed = false
     try {

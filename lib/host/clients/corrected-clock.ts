@@ -5,14 +5,21 @@ import { attachBusNetwork, busNetworkOf } from '../../platform/transport/bus-net
 export interface CorrectedClock extends Omit<Clock, 'afterLoop' | 'takeStall'> {
   /** For a time that other code compares with `Date.now()`. */
   machineWall(): number
+  /** Whether `wall` is the time of a majority of clocks. False until this member has heard one. */
+  isWallConfirmed(): boolean
 }
 
 /** A wall clock that has moved by this much against the monotonic one has stepped. */
 const STEP_MS = 1000
 
-export function correctedClock(clock: Omit<CorrectedClock, 'machineWall'>, wall: () => number): CorrectedClock {
+export function correctedClock(
+  clock: Omit<Clock, 'afterLoop' | 'takeStall'>,
+  wall: () => number,
+  isWallConfirmed: () => boolean,
+): CorrectedClock {
   const corrected: CorrectedClock = {
     wall,
+    isWallConfirmed,
     machineWall: () => clock.wall(),
     now: () => clock.now(),
     schedule: (afterMs, callback) => clock.schedule(afterMs, callback),

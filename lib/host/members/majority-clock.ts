@@ -67,7 +67,7 @@ export class MajorityClock {
   /** What the last vote adds to this machine's clock. Undefined without a majority. */
   #correctionMs: number | undefined
   #refreshAt: number
-  #listener: ((correctionMs: number) => void) | undefined
+  #listener: ((correctionMs: number, isConfirmed: boolean) => void) | undefined
 
   constructor(dependencies: MajorityClockDependencies) {
     this.#dependencies = dependencies
@@ -84,6 +84,11 @@ export class MajorityClock {
     return wall + (this.#correctionMs ?? 0)
   }
 
+  /** Whether `wall` is the time of a majority. */
+  get isConfirmed(): boolean {
+    return this.#correctionMs !== undefined
+  }
+
   /** The time for a batch of the core. */
   now(monotonic: number): Now {
     if (monotonic >= this.#refreshAt) {
@@ -94,9 +99,9 @@ export class MajorityClock {
   }
 
   /** Sets the one listener, which gets the correction at once and after each vote. */
-  onVote(listener: (correctionMs: number) => void): void {
+  onVote(listener: (correctionMs: number, isConfirmed: boolean) => void): void {
     this.#listener = listener
-    listener(this.#correctionMs ?? 0)
+    listener(this.#correctionMs ?? 0, this.isConfirmed)
   }
 
   /** One exchange gives both sides a reading, so only the lower id begins it. */
@@ -202,7 +207,7 @@ export class MajorityClock {
     this.#ownMs = ownMs
     if (agreedMs === undefined) this.#correctionMs = undefined
     else this.#correctionMs = agree(ownMs, agreedMs) ? 0 : Math.round(agreedMs - ownMs)
-    this.#listener?.(this.#correctionMs ?? 0)
+    this.#listener?.(this.#correctionMs ?? 0, this.isConfirmed)
   }
 
   /** A clock that was recently part of a majority. Its newest reading may be of a member that has just started. */

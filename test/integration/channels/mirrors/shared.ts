@@ -109,6 +109,16 @@ export const sharedSuite = suite('shared values and maps', ({ bench, it, simulat
     await bench.until(() => all.size === 0)
   })
 
+  simulated('C31: a job of four seconds deletes the expired entries of earlier ones', async () => {
+    const zk = await bench.client(2)
+    await zk.multi([op.create('/m'), ...upTo(600).map(n => op.create(`/m/${n}`, Buffer.from('1')))])
+    await bench.advance(2000)
+    const map = await sharedMap(zk, '/m', { ttl: 1000 })
+    await bench.advance(4000)
+    await map.close()
+    expect(await zk.getChildren('/m')).to.have.length(0)
+  })
+
   simulated('C31: an expiry is reported once, also in an outage', async () => {
     const zk = await bench.client(2, { onExpiry: 'renew', sessionTimeoutMs: 30_000 })
     const map = await sharedMap<number>(zk, '/m', { ttl: 5000 })

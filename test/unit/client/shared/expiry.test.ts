@@ -158,6 +158,16 @@ describe('a shared map whose entries expire', () => {
     expect([changes.values.map(({ size }) => size), await stored()]).to.deep.equal([[1100, 1000, 100], []])
   })
 
+  it('waits for a majority of clocks before its first sweep, and then sweeps without one', async () => {
+    await world.zk.multi([op.create('/m'), ...upTo(600).map(n => op.create(`/m/${n}`, n))])
+    await advance(2000)
+    await open({ ttl: 1000 })
+    await advance(7000)
+    expect(await stored()).to.have.length(600)
+    await advance(4000)
+    expect(await stored()).to.have.length(0)
+  })
+
   it('deletes entries whose keys do not fit into one request', async () => {
     const map = await open({ ttl: 1000 })
     await Promise.all(upTo(70).map(n => map.set(`${n}`.padEnd(1024, '\uffff'), n)))
