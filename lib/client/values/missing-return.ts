@@ -7,8 +7,8 @@ import { type Codec, decodeValue } from './codec.js'
 import { type StandardSchema, schemaPartsOf, validate } from './schema.js'
 
 /**
- * Whether the result of undefined deserves a warning. Throws INVALID_DATA if the function has changed its argument,
- * and the codec's schema refuses undefined.
+ * Whether the result of undefined deserves a warning: it does if the function takes the value. Throws INVALID_DATA if
+ * the function has changed its argument, and the codec's schema refuses undefined.
  *
  * @param given the argument of `change`, decoded from `data`
  */
@@ -25,11 +25,15 @@ export function lacksReturn<T>(
   const original = encoded(decodeValue(codec, data, path))
   // A schema's default may differ at each read, as the present time does.
   const isChanged = !isSame(original, encoded(given)) && isSame(original, encoded(decodeValue(codec, data, path)))
-  if (issues === undefined) return isChanged
-  // An assignment of the value that a field already has leaves no trace.
-  if (!isChanged) return change.length > 0
+  if (!isChanged) return takesValue(change)
+  if (issues === undefined) return true
   const message = `update ${path}: the function changed its argument, and returned nothing. Return the new value`
   throw new ZooKeeperError('INVALID_DATA', message, { path, issues })
+}
+
+/** `length` leaves out a parameter with a default, as in `(list = []) => …`. */
+function takesValue(change: (...values: never) => unknown): boolean {
+  return change.length > 0 || !/^[^(]*\(\s*\)/.test(Function.prototype.toString.call(change))
 }
 
 function issuesOfUndefined(schema: StandardSchema<unknown>): readonly SchemaIssue[] | undefined {

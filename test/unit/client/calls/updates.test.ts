@@ -231,6 +231,35 @@ describe('an update whose function returns nothing', () => {
       expect(w.channel.warnings[0]).to.include('/config')
     })
 
+  const takingTheValue: Record<string, (config?: Config) => Config | undefined | Promise<undefined>> = {
+    'an argument': config => {
+      if (config!.hosts.includes('a')) return
+      return { hosts: ['a'] }
+    },
+    'an argument with a default': (config = { hosts: [] }) => (config.hosts.includes('a') ? undefined : config),
+    'a list of arguments': async (...given) => void given,
+    'an argument after bind': ((_: unknown, config?: Config) => void config).bind(undefined, 1),
+  }
+  for (const [name, change] of Object.entries(takingTheValue))
+    it(`clears the value and warns once if it takes ${name} and returns early`, async () => {
+      for (let n = 0; n < 2; n++) {
+        await w.zk.set('/config', STORED)
+        await at(json).update(change)
+        expect(await stored()).to.equal(undefined)
+      }
+      expect(w.channel.warnings).to.have.length(1)
+    })
+
+  it('does not warn if there was no value, or if the function has no parameter', async () => {
+    const methods = { clear(): undefined {} }
+    for (const change of [methods.clear, methods.clear.bind(methods), async () => undefined]) {
+      await w.zk.set('/config', STORED)
+      await at(json).update(change)
+    }
+    await at(json).update(config => config)
+    expect(w.channel.warnings).to.deep.equal([])
+  })
+
   it('clears the value on purpose without a warning', async () => {
     let reads = 0
     const withDefault = zodConfig.extend({ read: z.number().default(() => reads++) })
