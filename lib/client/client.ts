@@ -50,7 +50,7 @@ import { createStepNames, multi, multiRead } from './calls/multi.js'
 import { IF_EXISTS, type RecipeInternals } from './calls/recipe-calls.js'
 import { changeMembers, type ReconfigureOptions, readChange } from './calls/reconfigure.js'
 import { remoteHistory } from './calls/remote-history.js'
-import { type Bytes, encodeFor, Requests } from './calls/requests.js'
+import { type Bytes, Requests } from './calls/requests.js'
 import { type Transaction, type TransactOptions, transact } from './calls/transact.js'
 import type { MultiOp, MultiReadResults, MultiResults, ReadOp } from './calls/transaction.js'
 import { type Change, Updates } from './calls/updates.js'
@@ -136,7 +136,7 @@ export class Client<T = Uint8Array>
     this.#shared = shared
     this.#codec = codec
     this.#chroot = chroot
-    this.#requests = new Requests(shared.session, chroot)
+    this.#requests = new Requests(shared.session, chroot, shared.internals)
     attachInternals(this, shared.internals, chroot.prefix, codec)
   }
 
@@ -185,13 +185,13 @@ export class Client<T = Uint8Array>
 
   create(path: string, value?: T, options: CreateOptions = {}): Promise<string> {
     return this.#call('create', path, options, createNames, scope =>
-      create(this.#requests, path, encodeFor(this.#codec, path, value), options, scope),
+      create(this.#requests, path, this.#requests.encode(this.#codec, path, value), options, scope),
     )
   }
 
   set(path: string, value: T | undefined, options: SetOptions = {}): Promise<Stat> {
     return this.#call('set', path, options, setNames, scope =>
-      set(this.#requests, path, encodeFor(this.#codec, path, value), options, scope),
+      set(this.#requests, path, this.#requests.encode(this.#codec, path, value), options, scope),
     )
   }
 
@@ -489,7 +489,6 @@ export async function openResolved<T>(
   await session.open(watches, session.scope(resolved.signal, openTimeoutMs), openTimeoutMs)
   const durability = new Durability(session)
   const streams = new Streams(session, watches, () => durability.current())
-  const updates = new Updates(session, watches, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
   const consumers = new ConsumerReports(session, () => internals.service)
   watches.asked = path => consumers.asked(path)
@@ -521,6 +520,7 @@ export async function openResolved<T>(
     watchDeletion: (path, sink) => watchDeletion(session, watches, path, sink),
     nextSession: scope => session.held.next(scope),
   }
+  const updates = new Updates(session, watches, random, internals)
   const shared: Shared = { session, streams, updates, internals, mirrors, consumers }
   return new Client(shared, resolved.codec, new Chroot(resolved.chroot))
 }

@@ -6,7 +6,7 @@ import { badArguments, checkCallOptions } from '../values/client-options.js'
 import { bindCodec, type Codec, tryDecode } from '../values/codec.js'
 import { toStat } from '../values/stat.js'
 import { CHILDREN_AT } from './recipe-calls.js'
-import { encodeFor, type Requests } from './requests.js'
+import type { Requests } from './requests.js'
 import type { MultiOp, MultiReadResults, MultiResults, ReadChildren, ReadOp, ReadValue } from './transaction.js'
 
 export const createStepNames = ['ephemeral', 'sequential', 'container', 'ttl', 'acl']
@@ -57,9 +57,9 @@ function encodeStep<T>(requests: Requests, codec: Codec<T>, step: MultiOp<T>): M
   checkCallOptions(step.options, names)
   switch (step.kind) {
     case 'create':
-      return requests.createStep(step.path, encodeFor(codec, step.path, step.value), step.options)
+      return requests.createStep(step.path, requests.encode(codec, step.path, step.value), step.options)
     case 'set':
-      return requests.setStep(step.path, encodeFor(codec, step.path, step.value), step.options.version)
+      return requests.setStep(step.path, requests.encode(codec, step.path, step.value), step.options.version)
     case 'delete':
       return requests.deleteStep(step.path, step.options.version)
     case 'check': {

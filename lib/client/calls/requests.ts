@@ -28,6 +28,7 @@ import { validatePath, validatePathForCreate } from '../../model/tree/path.js'
 import { isTtl, TTL_MAX_MS } from '../../model/tree/znode.js'
 import { type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import { withoutStack } from '../../platform/caller.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { type KnownOptions, warnOfIgnored } from '../../platform/ignored-options.js'
 import { failedStep, replyError, unexpectedReply } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -36,6 +37,7 @@ import { Chroot } from '../values/chroot.js'
 import { badArguments, copyAcl, readNames } from '../values/client-options.js'
 import { type Codec, encodeValue } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
+import type { Warner } from '../values/warn-once.js'
 import type { Created, CreateStepOptions, ReadOp } from './transaction.js'
 
 export interface Bytes {
@@ -63,8 +65,10 @@ const statOf = ({ stat }: Reply<'stat'>): Stat => toStat(stat)
 export class Requests {
   readonly #session: Session
   readonly chroot: Chroot
+  readonly #warner: Warner
 
-  constructor(session: Session, chroot: Chroot) {
+  constructor(session: Session, chroot: Chroot, warner: Warner) {
+    this.#warner = warner
     this.#session = session
     this.chroot = chroot
   }
@@ -223,6 +227,12 @@ export class Requests {
     return { kind: 'check', path: this.path(path), version: ANY_VERSION, read: { of, zxid: zxidFromBigint(zxid) } }
   }
 
+  /** The data of a write. The path is checked first, because the codec's errors name it. */
+  encode<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
+    if (typeof path !== 'string') throw badArguments('a path must be a string')
+    return encodeValue(codec, value, path, this.#warner)
+  }
+
   /** Validates a path and prepends the chroot. */
   path(path: string): string {
     const wrong = typeof path === 'string' ? validatePath(path) : 'a path must be a string'
@@ -235,13 +245,17 @@ export class Requests {
     warnOfIgnored(this.#session.channel, call, options, known)
   }
 
+  get clock(): ClientClock {
+    return this.#session.channel.clock
+  }
+
   get mayLackZxidChecks(): boolean {
     return this.#session.channel.mayLackZxidChecks === true
   }
 
   /** The same requests without a chroot. */
   get whole(): Requests {
-    return new Requests(this.#session, new Chroot('/'))
+    return new Requests(this.#session, new Chroot('/'), this.#warner)
   }
 
   #send<Kind extends Response['kind'], R>(
@@ -277,12 +291,6 @@ export class Requests {
     const most = this.#session.channel.dataBytesMax
     if (bytes > most) throw new ZooKeeperError('DATA_TOO_LARGE', `${bytes} bytes of data; at most ${most}`, { path })
   }
-}
-
-/** The data of a write. The path is checked first, because the codec's errors name it. */
-export function encodeFor<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
-  if (typeof path !== 'string') throw badArguments('a path must be a string')
-  return encodeValue(codec, value, path)
 }
 
 function checkedAcl(acl: Acl, path: string): Acl {

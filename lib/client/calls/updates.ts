@@ -7,7 +7,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { ANY_VERSION } from '../../model/messages/request.js'
 import type { ClientRandom } from '../channel/retry.js'
 import { UpdateLocks } from '../channel/update-locks.js'
-import { ConversionWarning, type Warn } from '../inference/conversion-warning.js'
+import { ConversionWarning } from '../inference/conversion-warning.js'
 import { encodeRewrite, type RewriteWarnings, rewriteSource } from '../inference/rewrites.js'
 import { except } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -17,6 +17,7 @@ import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import { lacksReturn } from '../values/missing-return.js'
 import type { Stat } from '../values/stat.js'
+import { type Warner, warnOnce } from '../values/warn-once.js'
 import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
 import type { Requests } from './requests.js'
 import { type Attempt, conflictIn, needsOtherChecks, Turn, type TurnDependencies } from './turn.js'
@@ -28,11 +29,12 @@ const CLEARS = 'the function of an update returned nothing, which clears the val
 
 export class Updates implements RewriteWarnings {
   readonly #dependencies: TurnDependencies
-  readonly #warnings = new Set<string>()
-  readonly #warn: Warn = (message, fields) => this.#dependencies.session.channel.warn?.(message, fields)
-  readonly conversions = new ConversionWarning(this.#warn)
+  readonly warner: Warner
+  readonly conversions: ConversionWarning
 
-  constructor(session: Session, watches: Watches, random: ClientRandom) {
+  constructor(session: Session, watches: Watches, random: ClientRandom, warner: Warner) {
+    this.warner = warner
+    this.conversions = new ConversionWarning(warner)
     const locks = session.channel.updateLocks ?? new UpdateLocks()
     this.#dependencies = { session, watches, random, locks, running: new Set(), firstTickets: new Map() }
   }
@@ -63,7 +65,7 @@ export class Updates implements RewriteWarnings {
       const source = current && rewriteSource(codec, current.data, given)
       const encoded = (made: T | undefined): Uint8Array | null => {
         if (made === undefined && given !== undefined && lacksReturn(codec, path, current!.data, given, change))
-          this.warnOnce(CLEARS, { path })
+          warnOnce(this.warner, CLEARS, { path })
         value = made
         return encodeRewrite(codec, path, made, source, this)
       }
@@ -78,11 +80,6 @@ export class Updates implements RewriteWarnings {
       return (await (upsert ? except('NO_NODE', written) : written)) ?? conflictIn(requests, path)
     })
     return { value, stat }
-  }
-
-  readonly warnOnce: Warn = (message, fields) => {
-    if (!this.#warnings.has(message)) this.#warn(message, fields)
-    this.#warnings.add(message)
   }
 }
 

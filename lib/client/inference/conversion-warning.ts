@@ -1,10 +1,9 @@
 /** Warns once that a schema gives another value than is stored, because an update then has to infer what to store. */
 import type { Codec } from '../values/codec.js'
 import { schemaPartsOf, withoutSchema } from '../values/schema.js'
+import type { Warner } from '../values/warn-once.js'
 import { convertedPart } from './conversions.js'
 import { nameOfPart, type Path } from './differences.js'
-
-export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 
 const CONVERTS =
   'the schema gives another value than is stored. That is expected of a fallback or a derived field. If the schema ' +
@@ -20,12 +19,12 @@ export const MISREAD =
 const WARNINGS_MAX = 8
 
 export class ConversionWarning {
-  readonly #warn: Warn
+  readonly #warner: Warner
   readonly #converting = new WeakSet<object>()
   readonly #warnedParts = new Set<string>()
 
-  constructor(warn: Warn) {
-    this.#warn = warn
+  constructor(warner: Warner) {
+    this.#warner = warner
   }
 
   /** The argument for `report`. Call it before a function can change `output`. */
@@ -43,7 +42,7 @@ export class ConversionWarning {
     const name = nameOfPart(part.filter(key => typeof key === 'string').slice(-1))
     if (this.#warnedParts.has(name) || this.#warnedParts.size >= WARNINGS_MAX) return true
     this.#warnedParts.add(name)
-    this.#warn(CONVERTS, { path, part: name })
+    this.#warner.warn(CONVERTS, { path, part: name })
     return true
   }
 

@@ -9,7 +9,8 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { type Codec, decodeValue, encodeValue } from '../values/codec.js'
 import { isPlainObject } from '../values/frozen.js'
 import { withoutSchema } from '../values/schema.js'
-import { type ConversionWarning, MISREAD, type Warn } from './conversion-warning.js'
+import { type Warner, warnOnce } from '../values/warn-once.js'
+import { type ConversionWarning, MISREAD } from './conversion-warning.js'
 import {
   convertedAgain,
   type Description,
@@ -37,8 +38,7 @@ import {
 } from './read-back.js'
 
 export interface RewriteWarnings {
-  /** Warns once for each message. */
-  readonly warnOnce: Warn
+  readonly warner: Warner
   readonly conversions: ConversionWarning
 }
 
@@ -76,15 +76,16 @@ export function encodeRewrite<T>(
 ): Uint8Array | null {
   const plain = withoutSchema(codec)
   const former = source?.bytes
-  if (plain === codec || made === undefined || !former) return encodeValue(codec, made, path)
+  const { warner, conversions } = warnings
+  if (plain === codec || made === undefined || !former) return encodeValue(codec, made, path, warner)
   try {
     const stored = decodeValue(plain, former, path)
     const before = decodeValue(codec, former, path)
-    const { conversions } = warnings
     const converts = conversions.report(codec, path, conversions.find(codec, stored, before))
     const misread = new MisreadFields()
     const best = bestOf(candidates(codec, path, made, stored, before, source.objects, misread))
-    if (!best.isWritable) return encodeValue(codec, made, path)
+    if (!best.isWritable) return encodeValue(codec, made, path, warner)
+    for (const loss of best.losses ?? []) warnOnce(warner, loss, { path })
     const changed = best.misread[0] ?? lostDefault(plain, best, stored, before)
     if (changed) warnOfMisread(codec, path, best, changed, warnings)
     if (isSameJson(stored, before)) return best.bytes
@@ -93,11 +94,11 @@ export function encodeRewrite<T>(
     const kept = unseen[0] ? unseenParts(decodeValue(plain, best.bytes, path), best.value, isConverted) : []
     // A part that the function has made is none of the former ones.
     const keptCount = kept.filter(each => each.read !== undefined || partAt(made, each.path) === undefined).length
-    if (keptCount < unseen.length) warnings.warnOnce(DROPS, { path, part: nameOfPart(unseen[0]!.path) })
+    if (keptCount < unseen.length) warnOnce(warner, DROPS, { path, part: nameOfPart(unseen[0]!.path) })
     return best.bytes
   } catch {
     // The value is invalid, or too deep to compare. The codec alone decides about it, and names the cause.
-    return encodeValue(codec, made, path)
+    return encodeValue(codec, made, path, warner)
   }
 }
 
@@ -138,7 +139,12 @@ function warnOfMisread(
   warnings: RewriteWarnings,
 ): void {
   if (!warnings.conversions.reportWritten(codec, path, bytes, value))
-    warnings.warnOnce(MISREAD, { path, part: nameOfPart(part) })
+    warnOnce(warnings.warner, MISREAD, { path, part: nameOfPart(part) })
+}
+
+interface Candidate extends ReadBack {
+  /** The warnings of its encoding. They count only if it is written. */
+  readonly losses?: readonly string[]
 }
 
 /** The function's value, and then that value with more and more stored forms. */
@@ -150,10 +156,12 @@ function* candidates(
   before: unknown,
   given: readonly unknown[],
   misread: MisreadFields,
-): Iterable<ReadBack> {
-  const check = (value: unknown): ReadBack => {
+): Iterable<Candidate> {
+  const check = (value: unknown): Candidate => {
+    const losses: string[] = []
     try {
-      return withRenamed(readBack(codec, path, made, encodeValue(withoutSchema(codec), value, path)!), codec, stored)
+      const bytes = encodeValue(withoutSchema(codec), value, path, { warn: loss => losses.push(loss) })!
+      return { ...withRenamed(readBack(codec, path, made, bytes), codec, stored), losses }
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       return refused(error)

@@ -112,7 +112,7 @@ export class SharedPuts<T> {
     try {
       // A codec may reuse its buffer, so each result is copied.
       return values.map(value => {
-        const data = encodeValue(codec, value, layout.entries)
+        const data = encodeValue(codec, value, layout.entries, internalsOf(zk))
         return data === null ? undefined : new Uint8Array(data)
       })
     } catch {

@@ -198,6 +198,13 @@ describe('the warning of a schema that converts', () => {
     expect(world.warned()).to.deep.equal(['codec'])
   })
 
+  it('is given for a filtered entry of a Map', async () => {
+    const Open = z.map(z.string(), Show).transform(all => new Map([...all].filter(([, show]) => isOpen(show))))
+    await world.zk.withCodec(cbor).create('/v', new Map(Object.entries(shows)))
+    await (await sharedValue(world.zk, '/v', { codec: cbor, schema: Open })).update(all => all!)
+    expect(world.warned()).to.deep.equal(['codec'])
+  })
+
   it('is not given for a default that is a random choice', async () => {
     const Trial = z.object({ runs: z.number(), group: z.string().default(() => (reads++ % 9 ? 'a' : 'b')) })
     for (let first = 0; first < 9; first++) {
