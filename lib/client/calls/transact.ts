@@ -11,8 +11,10 @@ import type { CheckRequest } from '../../model/messages/request.js'
 import { parentOf } from '../../model/tree/path.js'
 import { isTransient } from '../channel/retry.js'
 import type { CallScope } from '../session/session-types.js'
+import { isObservable } from '../streams/observable-check.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
+import { warnOnce } from '../values/warn-once.js'
 import { createMissing } from './missing-znodes.js'
 import type { Requests } from './requests.js'
 import { ReadsAndWrites, type Step, TransactionView } from './transaction-view.js'
@@ -26,6 +28,13 @@ export interface TransactOptions extends CallOptions {
   readonly attemptsMax?: number | undefined
 }
 const ATTEMPTS_MAX = 100
+
+const NOT_AWAITED =
+  'the function of a transaction has returned before its writes. They are included, but an error in that work would ' +
+  'not stop the commit. Await it: use for…of or Promise.all in place of forEach'
+const NOT_SUBSCRIBED =
+  'the function of a transaction has returned an observable. The caller gets it, and its work is no part of the ' +
+  'transaction. To include that, return lastValueFrom(it)'
 
 /** The function that `transact` runs. It may run several times. */
 export type Transaction<T, R> = (view: TransactionView<T>) => R | PromiseLike<R>
@@ -44,7 +53,12 @@ export function transact<T, R>(
   const turn = updates.turn(undefined, scope)
   return turn.run(undefined, attemptsMax, () => {
     const recorded = new ReadsAndWrites(requests, scope, updates)
-    const decided = () => turn.awaitChange(Promise.resolve(decide(new TransactionView(recorded, codec))))
+    const decided = async (): Promise<R> => {
+      const result = await turn.awaitChange(recorded.run(() => decide(new TransactionView(recorded, codec))))
+      if (recorded.reads.hasLateWrites) warnOnce(updates.warner, NOT_AWAITED, {})
+      if (isObservable(result)) warnOnce(updates.warner, NOT_SUBSCRIBED, {})
+      return result
+    }
     return run(turn, recorded, decided, scope)
   })
 }
@@ -59,7 +73,6 @@ async function run<R>(
   turn.beginChange()
   try {
     result = await decide()
-    if (recorded.lastStep !== undefined) await recorded.finishSteps()
   } catch (error) {
     recorded.isClosed = true
     if (error instanceof ZooKeeperError && isTransient(error.code)) throw error

@@ -5,7 +5,7 @@
  */
 import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { nextTick, queueMicrotask } from '../../platform/timers.js'
+import { afterMicrotasks } from '../../platform/timers.js'
 import { bytesAtOnce } from '../lease/concurrency-limit.js'
 import type { AnyClient } from '../lease/znodes.js'
 
@@ -40,11 +40,6 @@ export function inBatches<Call>(calls: readonly Call[], bytesMax: number, bytesO
     room -= bytes
   }
   return batches
-}
-
-/** Resolves when the pending microtasks have run, and before any I/O or timer. */
-export function afterMicrotasks(): Promise<void> {
-  return new Promise(resolve => queueMicrotask(() => nextTick(resolve)))
 }
 
 /** Runs one round at a time, with all calls that have come since the last one began. */

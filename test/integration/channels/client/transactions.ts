@@ -121,6 +121,22 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
     expect((await zk.exists('/a', { fresh: true }))?.version).to.equal(2)
   })
 
+  it('transact: C18: includes the reads and writes that its function has not awaited', async () => {
+    const paths = ['/a', '/b', '/c']
+    await zk.multi(paths.map(path => op.create(path, '100')))
+    const transfer = async (view: TransactionView<string>) => {
+      const add = async (path: string, amount: number) => view.set(path, `${Number(await view.get(path)) + amount}`)
+      await add('/a', -2)
+      ;['/b', '/c'].forEach(async path => {
+        if (await view.exists(path)) await add(path, 1)
+      })
+    }
+    await other.sync()
+    await Promise.all([zk, other, zk, other].map(each => each.transact(transfer)))
+    await zk.sync()
+    expect(await Promise.all(paths.map(async path => (await zk.get(path)).value))).to.deep.equal(['92', '104', '104'])
+  })
+
   it('transact: sets and deletes only the given version', async () => {
     await zk.create('/a', 'old')
     await refused(

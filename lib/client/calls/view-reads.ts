@@ -1,0 +1,77 @@
+/**
+ * The reads that a function of `transact` has begun in one run. It may return before they end, as with
+ * `forEach(async …)`. The run lasts until they have, so that the writes which follow them are committed with the others.
+ *
+ * - A read or a write is late if it ends after the function.
+ * - Work that waits for anything but the view is not awaited. The view refuses it later.
+ */
+import type { ClientClock } from '../../platform/clock.js'
+import { afterMicrotasks } from '../../platform/timers.js'
+
+/** Further ones wait for a timer. A repeated read needs no I/O, so an endless loop would block the event loop. */
+const LATE_READS_AT_ONCE = 1000
+
+export class ViewReads {
+  hasLateWrites = false
+  readonly #clock: ClientClock
+  #hasFunctionEnded = false
+  #inFlight = 0
+  #ended = 0
+  #begunLate = 0
+  /** The function has had an answer since those in flight began. So it may have left them, as `Promise.any` does. */
+  #hasRaced = false
+  #lateFailure: { readonly error: unknown } | undefined
+  #onIdle: (() => void) | undefined
+
+  constructor(clock: ClientClock) {
+    this.#clock = clock
+  }
+
+  /** The error of a late read or write, if that may have cost the transaction a write. */
+  get failure(): { readonly error: unknown } | undefined {
+    return this.hasLateWrites || !this.#hasRaced ? this.#lateFailure : undefined
+  }
+
+  async track<R>(read: () => Promise<R>): Promise<R> {
+    if (this.#inFlight++ === 0 && !this.#hasFunctionEnded) this.#hasRaced = false
+    const waits = this.#hasFunctionEnded && ++this.#begunLate > LATE_READS_AT_ONCE
+    try {
+      return await read()
+    } catch (error) {
+      if (this.#hasFunctionEnded) this.#lateFailure ??= { error }
+      throw error
+    } finally {
+      if (waits) await new Promise<void>(resolve => this.#clock.schedule(1, resolve))
+      this.#hasRaced ||= !this.#hasFunctionEnded
+      this.#ended++
+      if (--this.#inFlight === 0) this.#onIdle?.()
+    }
+  }
+
+  /** Runs a write of the view, which throws for a value that the codec refuses. */
+  write<R>(act: () => R): R {
+    if (!this.#hasFunctionEnded) return act()
+    this.hasLateWrites = true
+    try {
+      return act()
+    } catch (error) {
+      this.#lateFailure ??= { error }
+      throw error
+    }
+  }
+
+  /** Call it when the function has ended. Undefined if that has not read. It never rejects. */
+  finish(): Promise<void> | undefined {
+    this.#hasFunctionEnded = true
+    return this.#inFlight + this.#ended === 0 ? undefined : this.#untilIdle()
+  }
+
+  async #untilIdle(): Promise<void> {
+    for (let ended = -1; this.#inFlight > 0 || ended !== this.#ended; ) {
+      if (this.#inFlight > 0) await new Promise<void>(resolve => (this.#onIdle = resolve))
+      ended = this.#ended
+      // An answer passes through any number of promises before it leads to a write, or to the next read.
+      await afterMicrotasks()
+    }
+  }
+}
