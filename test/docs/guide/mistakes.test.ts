@@ -1,0 +1,141 @@
+/** Runs the wrong and the right form of each row of docs/guide/mistakes.md. */
+import { expect } from 'chai'
+import * as z from 'zod'
+import { type Client, json, op, sharedMap, withSchema } from '../../../lib/index.js'
+import { type Lease, Lock, lead, leader$, RateLimiter } from '../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
+
+describe('the mistakes without a warning', () => {
+  let ensemble: Ensemble
+  // biome-ignore lint/suspicious/noExplicitAny: as the client of start()
+  let clients: [Client<any>, Client<any>, Client<any>]
+  let warnings: string[]
+  const ignore = () => undefined
+  const isolate = (id: number) => ensemble.partition([[id], [1, 2, 3].filter(other => other !== id)])
+
+  beforeEach(async () => {
+    warnings = []
+    const logger = { debug: ignore, info: ignore, error: ignore, warn: (text: string) => warnings.push(text) }
+    ensemble = await openEnsemble(3, { logger: () => logger })
+    const open = (id: number) => ensemble.client(id, { codec: json, onExpiry: 'renew' })
+    clients = [await open(1), await open(2), await open(3)]
+    warnings = []
+  })
+  afterEach(() => ensemble.close())
+
+  it('a function of lead that only starts a job runs it in each instance', async () => {
+    const running = new Set<number>()
+    const startCron = (id: number) => {
+      running.add(id)
+      return { stop: () => running.delete(id) }
+    }
+    await Promise.all(clients.map((zk, id) => ensemble.run(lead(zk, '/wrong', () => void startCron(id)))))
+    expect([running.size, warnings]).to.deep.equal([3, []])
+
+    running.clear()
+    const stop = new AbortController()
+    const work = (id: number) => async (lease: Lease) => {
+      const cron = startCron(id)
+      await lease.lost
+      cron.stop()
+    }
+    const calls = clients.map((zk, id) => lead(zk, '/right', work(id), { signal: stop.signal }).catch(ignore))
+    await ensemble.advance(1000)
+    const [first, ...others] = running
+    expect([first === undefined, others]).to.deep.equal([false, []])
+    isolate(first! + 1)
+    await ensemble.advance(60_000)
+    expect([running.size, running.has(first!)]).to.deep.equal([1, false])
+    ensemble.heal()
+    stop.abort()
+    await ensemble.run(Promise.all(calls))
+    expect(running.size).to.equal(0)
+  })
+
+  it('leader$ names a leader that is cut off, whose lease has ended', async () => {
+    const leases: Lease[] = []
+    const work = (lease: Lease) => {
+      leases.push(lease)
+      return lease.lost
+    }
+    const seen = clients.map(zk => record(leader$(zk, '/job')))
+    for (const at of [0, 1]) {
+      lead(clients[at]!, '/job', work, { name: `instance ${at}` }).catch(ignore)
+      await ensemble.advance(1000)
+    }
+    isolate(1)
+    await ensemble.until(() => leases.length === 2)
+    await ensemble.advance(1000)
+    expect(seen.slice(0, 2).map(({ values }) => values.at(-1)?.name)).to.deep.equal(['instance 0', 'instance 1'])
+    expect(leases.map(({ signal }) => signal.aborted)).to.deep.equal([true, false])
+  })
+
+  it('map.get and the outer client are no part of a transaction', async () => {
+    const [zk, other] = clients
+    const [map, ofOther] = [await sharedMap<number>(zk, '/counts'), await sharedMap<number>(other, '/counts')]
+    for (const key of ['wrong', 'right']) {
+      let runs = 0
+      await zk.transact(async view => {
+        const count = (key === 'wrong' ? map.get(key) : await map.in(view).get(key)) ?? 0
+        if (runs++ === 0) await ofOther.update(key, (count = 0) => count + 1).then(() => zk.sync())
+        map.in(view).set(key, count + 1)
+      })
+    }
+    expect([map.get('wrong'), map.get('right')]).to.deep.equal([1, 2])
+
+    await zk.multi([op.create('/wrong', 0), op.create('/right', 0)])
+    const call = zk.transact(async view => {
+      await zk.set('/wrong', 1)
+      view.set('/right', 1)
+      throw new Error('sold out')
+    })
+    await call.catch(ignore)
+    expect([(await zk.get('/wrong')).value, (await zk.get('/right')).value, warnings]).to.deep.equal([1, 0, []])
+  })
+
+  it('an update that returns the result of push stores a number', async () => {
+    const [zk] = clients
+    await zk.create('/list', ['a'])
+    expect((await zk.update('/list', list => [...list, 'b'])).value).to.deep.equal(['a', 'b'])
+    const typed = zk.at('/list', withSchema(json, z.array(z.string())))
+    // @ts-expect-error a number is no list
+    await refused(
+      typed.update(list => list!.push('c')),
+      'INVALID_DATA',
+    )
+    expect([(await zk.update('/list', list => list.push('c'))).value, warnings]).to.deep.equal([3, []])
+  })
+
+  it('lease.check alone passes for a lease that has ended', async () => {
+    const [zk] = clients
+    await zk.create('/report')
+    const lease = await ensemble.run(new Lock(zk, '/lock').acquire())
+    await zk.multi([lease.check(), op.set('/report', 1)])
+    await lease.release()
+    await lease.check()
+    await refused(zk.multi([lease.check(), op.set('/report', 2)]), 'NO_NODE')
+    expect(warnings).to.deep.equal([])
+  })
+
+  it('the result of take is truthy for a refused request', async () => {
+    const limiter = new RateLimiter(clients[0], '/limit', { limit: 1, windowMs: 60_000 })
+    const results = [await ensemble.run(limiter.take('ann')), await ensemble.run(limiter.take('ann'))]
+    expect(results.map(Boolean)).to.deep.equal([true, true])
+    expect([results.map(({ allowed }) => allowed), warnings]).to.deep.equal([[true, false], []])
+  })
+
+  it('create stores options that are in the place of the value', async () => {
+    const [zk, other] = clients
+    const typed = zk.withCodec(withSchema(json, z.string()))
+    // @ts-expect-error options are no string
+    await refused(typed.create('/typed', { ephemeral: true }), 'INVALID_DATA')
+    await zk.create('/wrong', { ephemeral: true })
+    await zk.create('/right', undefined, { ephemeral: true })
+    await zk.close()
+    await other.sync()
+    expect((await other.get('/wrong')).value).to.deep.equal({ ephemeral: true })
+    expect([await other.exists('/right'), warnings]).to.deep.equal([undefined, []])
+  })
+})
