@@ -21,8 +21,3 @@ export const setImmediate = original(globalThis, 'setImmediate')
 export const clearImmediate = original(globalThis, 'clearImmediate')
 export const queueMicrotask = original(globalThis, 'queueMicrotask')
 export const nextTick = original(process, 'nextTick')
-
-/** Resolves when the pending microtasks have run, and before any I/O or timer. */
-export function afterMicrotasks(): Promise<void> {
-  return new Promise(resolve => queueMicrotask(() => nextTick(resolve)))
-}

@@ -3,6 +3,7 @@
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import type { Random } from '../model/random.js'
 import type { ClientClock, Clock } from './clock.js'
+import { nextTick, queueMicrotask } from './timers.js'
 
 type Timers = Pick<ClientClock, 'schedule' | 'waiting'>
 type Limit = 'timeout' | 'signal'
@@ -135,6 +136,11 @@ export function scheduleCheck(
 /** Resolves after `ms`, or when the signal aborts. */
 export function pause(clock: Timers, ms: number, signal: AbortSignal): Promise<void> {
   return within(clock, ms, signal, aborted)
+}
+
+/** Resolves when the pending microtasks have run, and before any I/O or timer. */
+export function afterMicrotasks(): Promise<void> {
+  return new Promise(resolve => queueMicrotask(() => nextTick(resolve)))
 }
 
 /** Ends the message of a timeout that real work in a test may have caused. Empty for a real clock. */

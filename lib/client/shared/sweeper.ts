@@ -105,7 +105,7 @@ export class Sweeper {
     this.#next = { at: clock.now() + ms, cancel: clock.schedule(ms, begin) }
   }
 
-  /** A member that has just started may lead with a wrong clock, and a deletion is final. `connect()` hears no clocks. */
+  /** A new member may lead with a wrong clock, and a deletion is final. `connect()` hears no clocks. */
   #awaitsMajority(): boolean {
     const clock: ClientClock & { isWallConfirmed?(): boolean } = this.#internals.clock
     return clock.isWallConfirmed?.() === false && clock.now() < this.#awaitsMajorityUntil

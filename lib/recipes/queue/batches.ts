@@ -5,7 +5,7 @@
  */
 import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { afterMicrotasks } from '../../platform/timers.js'
+import { afterMicrotasks } from '../../platform/waits.js'
 import { bytesAtOnce } from '../lease/concurrency-limit.js'
 import type { AnyClient } from '../lease/znodes.js'
 

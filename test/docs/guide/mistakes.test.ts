@@ -100,8 +100,8 @@ describe('the mistakes without a warning', () => {
     await zk.create('/list', ['a'])
     expect((await zk.update('/list', list => [...list, 'b'])).value).to.deep.equal(['a', 'b'])
     const typed = zk.at('/list', withSchema(json, z.array(z.string())))
-    // @ts-expect-error a number is no list
     await refused(
+      // @ts-expect-error a number is no list
       typed.update(list => list!.push('c')),
       'INVALID_DATA',
     )

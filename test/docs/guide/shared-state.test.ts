@@ -39,7 +39,7 @@ describe('docs/guide/shared-state.md', function () {
   })
 
   it('needs no cast, and prints what it shows', async () => {
-    expect(programs).to.have.length(7)
+    expect(programs).to.have.length(6)
     for (const [at, { text, output }] of programs.entries()) {
       expect(text).not.to.match(/(?<!\*) as |\bany\b|[\w)\]]!/)
       if (output === undefined) continue

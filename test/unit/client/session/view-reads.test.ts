@@ -31,7 +31,7 @@ describe('a function of transact that returns before its work has ended', () => 
     for (const path of PATHS) await world.zk.create(path, 100)
   })
 
-  it('commits the writes that follow its reads in one txn, and warns once', async () => {
+  it('C18: commits the writes that follow its reads in one txn, and warns once', async () => {
     for (const _ of [1, 2])
       await world.zk.transact(async view => {
         await add(view, '/a', -2)

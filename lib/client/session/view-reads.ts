@@ -1,12 +1,12 @@
 /**
  * The reads that a function of `transact` has begun in one run. It may return before they end, as with
- * `forEach(async …)`. The run lasts until they have, so that the writes which follow them are committed with the others.
+ * `forEach(async …)`. The run lasts until they have, so that one commit also has the writes that follow them.
  *
  * - A read or a write is late if it ends after the function.
  * - Work that waits for anything but the view is not awaited. The view refuses it later.
  */
 import type { ClientClock } from '../../platform/clock.js'
-import { afterMicrotasks } from '../../platform/timers.js'
+import { afterMicrotasks } from '../../platform/waits.js'
 
 /** Further ones wait for a timer. A repeated read needs no I/O, so an endless loop would block the event loop. */
 const LATE_READS_AT_ONCE = 1000
