@@ -9,9 +9,9 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { CheckRequest } from '../../model/messages/request.js'
 import { parentOf } from '../../model/tree/path.js'
+import { isObservableWork, NOT_SUBSCRIBED } from '../../platform/returned-work.js'
 import { isTransient } from '../channel/retry.js'
 import type { CallScope } from '../session/session-types.js'
-import { isObservable } from '../streams/observable-check.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import { warnOnce } from '../values/warn-once.js'
@@ -32,9 +32,6 @@ const ATTEMPTS_MAX = 100
 const NOT_AWAITED =
   'the function of a transaction has returned before its writes. They are included, but an error in that work would ' +
   'not stop the commit. Await it: use for…of or Promise.all in place of forEach'
-const NOT_SUBSCRIBED =
-  'the function of a transaction has returned an observable. The caller gets it, and its work is no part of the ' +
-  'transaction. To include that, return lastValueFrom(it)'
 
 /** The function that `transact` runs. It may run several times. */
 export type Transaction<T, R> = (view: TransactionView<T>) => R | PromiseLike<R>
@@ -56,7 +53,7 @@ export function transact<T, R>(
     const decided = async (): Promise<R> => {
       const result = await turn.awaitChange(recorded.run(() => decide(new TransactionView(recorded, codec))))
       if (recorded.reads.hasLateWrites) warnOnce(updates.warner, NOT_AWAITED, {})
-      if (isObservable(result)) warnOnce(updates.warner, NOT_SUBSCRIBED, {})
+      if (isObservableWork(result)) warnOnce(updates.warner, `the function of a transaction ${NOT_SUBSCRIBED}`, {})
       return result
     }
     return run(turn, recorded, decided, scope)

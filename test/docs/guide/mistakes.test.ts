@@ -1,8 +1,9 @@
 /** Runs the wrong and the right form of each row of docs/guide/mistakes.md. */
 import { expect } from 'chai'
+import { Observable } from 'rxjs'
 import * as z from 'zod'
 import { type Client, json, op, sharedMap, withSchema } from '../../../lib/index.js'
-import { type Lease, Lock, lead, leader$, RateLimiter } from '../../../lib/recipes/index.js'
+import { type Lease, Lock, lead, lead$, leader$, RateLimiter } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { record } from '../../support/peers/observations.js'
 import { refused } from '../../support/refusal.js'
@@ -52,6 +53,20 @@ describe('the mistakes without a warning', () => {
     stop.abort()
     await ensemble.run(Promise.all(calls))
     expect(running.size).to.equal(0)
+  })
+
+  it('lead$ runs such a job in one instance', async () => {
+    const running = new Set<number>()
+    const cron$ = (id: number) =>
+      new Observable(() => {
+        running.add(id)
+        return () => running.delete(id)
+      })
+    const subscriptions = clients.map((zk, id) => lead$(zk, '/job', () => cron$(id)).subscribe())
+    await ensemble.advance(1000)
+    expect(running.size).to.equal(1)
+    for (const each of subscriptions) each.unsubscribe()
+    expect([running.size, warnings]).to.deep.equal([0, []])
   })
 
   it('leader$ names a leader that is cut off, whose lease has ended', async () => {

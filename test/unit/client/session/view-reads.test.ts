@@ -1,6 +1,6 @@
 /** C18: a transaction has all or none of its writes, also if its function returns before its reads have ended. */
 import { expect } from 'chai'
-import { from, of } from 'rxjs'
+import { from, of, Subject } from 'rxjs'
 import * as z from 'zod'
 import { json, sharedMap, type TransactionView, text, withSchema, ZooKeeperError } from '../../../../lib/index.js'
 import { upTo } from '../../../support/peers/observations.js'
@@ -232,6 +232,8 @@ describe('a function of transact that returns before its work has ended', () => 
   })
 
   it('gives the caller an observable that the function returns, and warns once', async () => {
+    await world.zk.transact(() => new Subject())
+    expect(world.warnings).to.deep.equal([])
     const stream = of(1)
     expect(await world.zk.transact(() => stream)).to.equal(stream)
     await world.zk.transact(async view => from(view.get('/a')))
