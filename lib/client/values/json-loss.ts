@@ -23,29 +23,34 @@ export function warnOfObservable(warner: Warner, value: unknown, path: string): 
   if (isObservable(value) && !isPlainObject(value) && !('toJSON' in value)) warnOnce(warner, OBSERVABLE, { path })
 }
 
-/**
- * Adds a warning to `losses` for each kind of loss in a value that `JSON.stringify` has accepted.
- * @param textLength bounds the visits, because a getter may have closed a cycle afterwards
- */
-export function findLosses(value: unknown, textLength: number, losses: Set<string>): void {
-  const ahead = [value]
+/** Adds a warning to `losses` for each kind of loss. It ends once empty objects explain each `{}` in `text`. */
+export function findLosses(value: unknown, text: string, losses: Set<string>): void {
+  let unexplained = 0
+  for (let at = text.indexOf('{}'); at >= 0; at = text.indexOf('{}', at + 2)) unexplained++
+  const found = [value]
   try {
-    for (let left = textLength; left > 0 && ahead.length > 0; left--) {
-      const next = ahead.pop()
-      if (typeof next !== 'object' || next === null || 'toJSON' in next) continue
+    // The length of the text bounds the visits, because a getter may have closed a cycle afterwards.
+    for (let at = 0; unexplained > 0 && at < found.length && at < text.length; at++) {
+      const next = found[at]
+      if (typeof next !== 'object' || next === null || 'toJSON' in next || ArrayBuffer.isView(next)) continue
       if (Array.isArray(next)) {
-        for (const item of next) if (typeof item === 'object') ahead.push(item)
+        for (const item of next) if (typeof item === 'object') found.push(item)
         continue
       }
-      const loss = isPlainObject(next) ? undefined : lossOf(next)
-      if (loss !== undefined) losses.add(loss)
-      else if (!ArrayBuffer.isView(next))
-        for (const key of Object.keys(next)) {
-          const part: unknown = Object.getOwnPropertyDescriptor(next, key)?.value
-          if (typeof part === 'object') ahead.push(part)
-          // A query of Prisma is such a plain object.
-          else if (key === 'then' && typeof part === 'function') losses.add(PROMISE)
-        }
+      const isPlain = isPlainObject(next)
+      const loss = isPlain ? undefined : lossOf(next)
+      if (loss !== undefined) {
+        losses.add(loss)
+        continue
+      }
+      const keys = Object.keys(next)
+      if (isPlain && keys.length === 0) unexplained--
+      for (const key of keys) {
+        const part: unknown = Object.getOwnPropertyDescriptor(next, key)?.value
+        if (typeof part === 'object') found.push(part)
+        // A promise of a library may be a plain object.
+        else if (key === 'then' && typeof part === 'function') losses.add(PROMISE)
+      }
     }
   } catch {
     // A trap of a proxy has thrown. The write is valid without a warning.

@@ -145,17 +145,20 @@ describe('a value whose content JSON drops', () => {
     expect([await namedFor(value), calls]).to.deep.equal([['a Set'], 2])
   })
 
-  it('is not looked into if its text has no empty object', async () => {
+  it('is looked into only until each empty object of its text is found', async () => {
     let listings = 0
     const counted = (target: object) => new Proxy(target, { ownKeys: () => Reflect.ownKeys(++listings ? target : {}) })
     await namedFor(counted({ n: 1 }))
-    expect(listings).to.equal(1)
+    await namedFor({ empty: {}, list: [counted({ n: 1 })] })
+    expect(listings).to.equal(2)
+    expect(await namedFor({ empty: {}, boxed: Object(1), list: [[new Set([1])]] })).to.deep.equal(['a Set'])
   })
 
   it('is written if a getter closes a cycle, or a proxy throws at the second look', async () => {
     const inner: { back?: unknown } = {}
     const cyclic = {
       inner,
+      unexplained: '{}',
       get last() {
         inner.back = inner
         return 1
