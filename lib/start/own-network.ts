@@ -3,6 +3,7 @@
 import { isIP } from 'node:net'
 import {
   addressIn,
+  contains,
   type DefaultRoute,
   defaultRoutes,
   isSubnet,
@@ -62,14 +63,14 @@ export async function chosenAddress(
   return address
 }
 
-/** Undefined for loopback, and for an address or a host that the variables name. */
+/** Undefined for loopback, for an address or a host that the variables name, and for the address of all seeds. */
 export function movableAddress(
   first: string,
   variables: Variables,
   networks = systemNetworks,
 ): MovableAddress | undefined {
   const [named, listened] = [variables.text('VIVARIUM_ADDRESS'), variables.text('VIVARIUM_LISTEN')]
-  const isGiven = isIP(first) === 0 || isIP(named ?? '') !== 0
+  const isGiven = isIP(first) === 0 || isIP(named ?? '') !== 0 || hasAllSeeds(first, variables)
   if (isGiven || isLoopback(first) || (listened !== undefined && !isWildcard(listened))) return undefined
   // The list fails while the process has no free descriptor, which says nothing about the address.
   const list = () => attempt(networks.ownAddresses)
@@ -98,6 +99,14 @@ export function movableAddress(
       return address !== undefined
     },
   }
+}
+
+/** After a move from such an address, no seed would be left. */
+function hasAllSeeds(address: string, variables: Variables): boolean {
+  const seeds = parseSeeds(variables)
+  // An IPv6 address has many spellings.
+  const own = `${address}/${isIP(address) === 6 ? 128 : 32}`
+  return seeds.length > 0 && seeds.every(seed => seed !== undefined && contains(own, seed.host))
 }
 
 async function inNamedNetwork(named: string, variables: Variables, networks: Networks): Promise<string | undefined> {

@@ -22,14 +22,31 @@ export interface DefaultRoute {
 const HOST_ONLY = /^(?:docker|br-[\da-f]{12}$|podman|cni|virbr|lx[cd]br|incusbr|vboxnet|vmnet|kube-|nodelocaldns)/
 /** VirtualBox and QEMU give this address to every virtual machine, with the default route. */
 const OF_EVERY_VM = '10.0.2.15'
+/** The flag of an address in /proc/net/if_inet6. */
+const IFA_F_TEMPORARY = 1
 
-/** Without link-local addresses. */
+/** Without link-local addresses. Temporary ones come last. */
 export function ownAddresses(): OwnAddress[] {
-  return Object.entries(networkInterfaces())
+  const own = Object.entries(networkInterfaces())
     .flatMap(([name, all = []]) =>
       all.map(({ address, cidr, internal }) => ({ address, name, cidr: cidr ?? '', isLoopback: internal })),
     )
     .filter(({ address }) => !address.startsWith('169.254.') && !address.startsWith('fe80:'))
+  return own.some(({ address, isLoopback }) => !isLoopback && isIPv6(address)) ? temporaryLast(own) : own
+}
+
+/**
+ * Linux lists the addresses of IPv6's privacy extensions first, and deletes each after some days.
+ * @param read gives the text of a file in /proc/net
+ */
+export function temporaryLast(own: readonly OwnAddress[], read: (file: string) => string = readTable): OwnAddress[] {
+  const temporary = new BlockList()
+  for (const line of read('if_inet6').split('\n')) {
+    const [hex = '', , , , flags] = line.split(/\s+/)
+    if (Number(`0x${flags}`) & IFA_F_TEMPORARY) temporary.addAddress(version6Of(hex), 'ipv6')
+  }
+  const rankOf = ({ address }: OwnAddress) => Number(isIPv6(address) && temporary.check(address, 'ipv6'))
+  return [...own].sort((a, b) => rankOf(a) - rankOf(b))
 }
 
 /** Those that another machine may reach. */
@@ -88,7 +105,7 @@ export function defaultRoutes(read: (file: string) => string = readTable): Defau
     mask === '00000000' ? { name, gateway: version4Of(gateway), metric: Number(metric) } : [],
   )
   const ofVersion6 = rows('ipv6_route').flatMap(([, bits, , , gateway = '', metric, , , , name = '']) =>
-    bits === '00' ? { name, gateway: gateway.replace(/.{4}(?!$)/g, '$&:'), metric: Number(`0x${metric}`) } : [],
+    bits === '00' ? { name, gateway: version6Of(gateway), metric: Number(`0x${metric}`) } : [],
   )
   return [ofVersion4, ofVersion6].flatMap(routes => routes.sort((a, b) => a.metric - b.metric))
 }
@@ -96,6 +113,10 @@ export function defaultRoutes(read: (file: string) => string = readTable): Defau
 /** The kernel prints the four bytes as one number, in the byte order of this machine. */
 function version4Of(hex: string): string {
   return new Uint8Array(Uint32Array.of(Number(`0x${hex}`)).buffer).join('.')
+}
+
+function version6Of(hex: string): string {
+  return hex.replace(/.{4}(?!$)/g, '$&:')
 }
 
 function readTable(file: string): string {
@@ -106,7 +127,7 @@ function readTable(file: string): string {
   }
 }
 
-function contains(subnet: string, address: string): boolean {
+export function contains(subnet: string, address: string): boolean {
   const [base = '', bits] = subnet.split('/')
   if (!isSubnet(subnet) || isIP(base) !== isIP(address)) return false
   const [list, family] = [new BlockList(), isIPv6(base) ? 'ipv6' : 'ipv4'] as const

@@ -1,7 +1,13 @@
 import { expect } from 'chai'
 import { chosenAddress, movableAddress } from '../../../lib/start/own-network.js'
 import { Variables } from '../../../lib/start/variables.js'
-import { type DefaultRoute, defaultRoutes } from '../../../transports/tcp/own-networks.js'
+import {
+  addressIn,
+  type DefaultRoute,
+  defaultRoutes,
+  likeliestAddress,
+  temporaryLast,
+} from '../../../transports/tcp/own-networks.js'
 import { Heard } from '../../support/refusal.js'
 
 const names = new Map([
@@ -144,6 +150,27 @@ describe('the address that a member has chosen', () => {
     const env = { VIVARIUM_ADDRESS: '10.0.1.0/24' }
     expect(movable(['eth2 10.0.0.3/24'], env)!.next()).to.equal(undefined)
     expect(movable(['eth2 10.0.0.3/24', 'eth3 10.0.1.9/24'], env)!.next()).to.equal('10.0.1.9')
+  })
+
+  it('stays if all seeds have it, however they spell it', () => {
+    expect(movable([], { VIVARIUM_JOIN: '10.0.1.7:2888,10.0.1.7:2889' })).to.equal(undefined)
+    expect(movable([], { VIVARIUM_JOIN: '[FD00:0::7]:2888' }, 'fd00::7')).to.equal(undefined)
+    for (const VIVARIUM_JOIN of ['10.0.1.7:2888,10.0.1.8:2888', 'dns://peers:2888', ''])
+      expect(movable([], { VIVARIUM_JOIN })).to.not.equal(undefined)
+  })
+
+  it('is a temporary one of IPv6 only if there is no other', () => {
+    const table = [
+      'fd00000100000000aaaabbbbccccdddd 02 40 00 01     eth0',
+      'fd000001000000000000000000000007 02 40 00 82     eth0',
+      'fd00000200000000aaaabbbbccccdddd 103 40 00 21     eth1\n',
+    ].join('\n')
+    const listed = ['eth0 fd00:1::aaaa:bbbb:cccc:dddd/64', 'eth0 fd00:1::7/64', 'eth1 fd00:2::aaaa:bbbb:cccc:dddd/64']
+    const own = temporaryLast(addressesOn(listed), () => table)
+    const chosen = [addressIn('fd00:1::/64', own), addressIn('eth0', own), likeliestAddress(own.slice(1), [], [])]
+    expect(chosen).to.eql(Array(3).fill('fd00:1::7'))
+    expect(addressIn('eth1', own)).to.equal('fd00:2::aaaa:bbbb:cccc:dddd')
+    expect(temporaryLast(addressesOn(listed), () => '')).to.eql(addressesOn(listed))
   })
 
   it('is none that the variables give, and not loopback', () => {
