@@ -66,6 +66,22 @@ describe('a member of start() that has lost its address', function () {
     await haveMoved(fleet, [moved])
   })
 
+  story('keeps its session if the address is missing for only one look', async fleet => {
+    await fleet.begin(3)
+    const member = fleet.followers[0]!
+    const { address } = member.running!
+    const { peer } = member.zk!
+    const hasWarning = () => member.zk!.health().causes.some(({ code }) => code === 'fleet-unreachable')
+    address.isGone = true
+    renumber(fleet, [member])
+    await fleet.until('A6', () => member.zk!.peer === peer && !hasWarning() && 'it has not looked', 5000)
+    await fleet.pass(1000)
+    address.isGone = false
+    await fleet.pass(10_000)
+    expect([member.zk!.peer === peer, hasWarning()]).to.deep.equal([true, false])
+    fleet.areUndisturbed('A6')
+  })
+
   story('waits until it can listen at its new address', async fleet => {
     await fleet.begin(3)
     const moved = fleet.followers[0]!
