@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
+import { heapFlag, oldSpaceMiB } from './heap-flags.js'
 import { setImmediate } from './timers.js'
 
 export interface MemoryUse {
@@ -137,9 +138,8 @@ function ownHeapLimit(): number {
  * @param youngMiB the limit of a worker. Undefined in the main thread.
  */
 export function oldGenerationLimit(heapLimit: number, flags: string, youngMiB: number | undefined): number {
-  const flag = (space: string) =>
-    Number([...flags.replaceAll('_', '-').matchAll(new RegExp(`--max-${space}-space-size=(\\d+)`, 'g'))].at(-1)?.[1])
-  const semiMiB = flag('semi') || (youngMiB ?? 0) / 3
-  const limit = semiMiB > 0 ? heapLimit - 3 * 2 ** Math.ceil(Math.log2(semiMiB)) * MIB : flag('old') * MIB
+  const semiMiB = heapFlag(flags, 'semi-space-size') || (youngMiB ?? 0) / 3
+  const oldMiB = oldSpaceMiB(flags, process.constrainedMemory?.(), totalmem())
+  const limit = semiMiB > 0 ? heapLimit - 3 * 2 ** Math.ceil(Math.log2(semiMiB)) * MIB : oldMiB * MIB
   return limit > 0 && limit < heapLimit ? limit : heapLimit
 }

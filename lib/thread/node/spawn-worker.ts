@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { MessageChannel, type MessagePort, type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
 import { ZooKeeperError } from '../../model/errors.js'
 import { RELEASE } from '../../model/release.js'
+import { oldSpaceMiB } from '../../platform/heap-flags.js'
 import { requireInstalled, resolveInstalled, runsFromSource } from '../../platform/installed-package.js'
 import type { CallChannel } from './blocking-calls.js'
 import { notePeerThread } from './other-threads.js'
@@ -94,7 +95,7 @@ export function heapLimits(
   machineBytes: number,
   flags: readonly string[],
 ): ResourceLimits {
-  const oldMiB = Number(flags.flatMap(flag => /--max.old.space.size=(\d+)/.exec(flag)?.[1] ?? []).at(-1))
+  const oldMiB = oldSpaceMiB(flags.join(' '), containerBytes, machineBytes)
   if (oldMiB > 0 && oldMiB <= SMALL_HEAP.oldMiBMax) return { maxYoungGenerationSizeMb: SMALL_HEAP.youngMiB }
   const isSmall = Math.min(containerBytes || machineBytes, machineBytes) <= SMALL_MEMORY_BYTES
   return isSmall ? {} : { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB }
