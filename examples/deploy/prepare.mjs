@@ -1,9 +1,10 @@
 // Makes the two files that compose.yaml needs beside it: the packed package, and the secret.
 import { execSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname } from 'node:path'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 process.chdir(fileURLToPath(new URL('.', import.meta.url)))
@@ -18,8 +19,17 @@ function findPackage() {
   }
 }
 
-const source = findPackage()
-if (source !== undefined) {
+/** pnpm makes equal files hard links of each other, which npm cannot pack. */
+function copyOf(installed) {
+  const copy = mkdtempSync(join(tmpdir(), 'vivarium-'))
+  process.on('exit', () => rmSync(copy, { recursive: true, force: true }))
+  cpSync(installed, copy, { recursive: true })
+  return copy
+}
+
+const found = findPackage()
+if (found !== undefined) {
+  const source = basename(dirname(found)) === 'node_modules' ? copyOf(found) : found
   const env = { ...process.env, npm_config_pack_destination: process.cwd() }
   const output = execSync('npm pack --loglevel=error', { cwd: source, env, stdio: ['ignore', 'pipe', 'inherit'] })
   const newest = `${output}`.trim().split('\n').at(-1)

@@ -5,7 +5,7 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -214,7 +214,7 @@ async function yarn({ tarball, project, deployed, remove }: Places): Promise<voi
   await yarn('exec', 'node', 'commands.mjs')
 }
 
-/** The command of the manual succeeds, and so does a later installation without options. */
+/** The command of the manual succeeds, as do a later installation without options, and `prepare.mjs`. */
 async function pnpm({ tarball, project, deployed, remove }: Places): Promise<void> {
   cpSync(project, deployed, { recursive: true, filter: file => !/node_modules|package-lock/.test(file) })
   remove()
@@ -225,5 +225,12 @@ async function pnpm({ tarball, project, deployed, remove }: Places): Promise<voi
   await pnpm('add', tarball, ...options!.split(' '))
   rmSync(join(deployed, 'node_modules'), { recursive: true })
   await pnpm('install')
+  const example = join(deployed, 'deploy')
+  cpSync(join(deployed, 'node_modules/vivarium/examples/deploy'), example, { recursive: true })
+  await run(example, [node, 'prepare.mjs'])
+  // tar lists a hard link with `h` in place of the first `-`.
+  const filesOf = async (file: string) => (await run(example, ['tar', 'tzvf', file])).match(/^-/gm)!.length
+  const packed = readdirSync(example).find(name => name.endsWith('.tgz'))!
+  deepStrictEqual(await filesOf(packed), await filesOf(tarball))
   for (const entry of ['app.mjs', 'app.cjs']) expectWorking(JSON.parse(await run(deployed, [node, entry])))
 }
