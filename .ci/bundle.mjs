@@ -97,6 +97,9 @@ const lateLoads = {
   },
 }
 
+/** Jest's environment jsdom removes these globals. */
+const MISSING_IN_JSDOM = { TextDecoder: ['node:util', 'TextDecoder'], TextEncoder: ['node:util', 'TextEncoder'] }
+
 async function bundleScripts(entries, output) {
   const isCommonJs = output.format === 'cjs'
   let chunkOf
@@ -117,6 +120,7 @@ async function bundleScripts(entries, output) {
     input: inputs(entries, '.js'),
     external: (name, importer) => isPackage(name, importer) && (isCommonJs || name !== 'rxjs'),
     plugins: [plugin, lateLoads, !isCommonJs && rxjsParts(MODULES), sourceMarks, ascii],
+    ...(isCommonJs && { transform: { inject: MISSING_IN_JSDOM } }),
     preserveEntrySignatures: 'strict',
     // As the sources do, a module runs whenever it is imported.
     treeshake: { moduleSideEffects: (_, isExternal) => !isExternal },
@@ -150,6 +154,7 @@ function bundleLevel() {
     ...common,
     input: 'level',
     plugins: [{ name: 'binding', resolveId: { filter: { id: /^\.\/binding$/ }, handler: () => binding } }],
+    transform: { inject: MISSING_IN_JSDOM },
     output: {
       file: 'dist/lib/chunks/classic-level.cjs',
       format: 'cjs',

@@ -8,6 +8,7 @@
  */
 
 import type { Observable } from 'rxjs'
+import { isBytes } from '../model/is-bytes.js'
 import { withJsonForm } from '../model/json-form.js'
 import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import { isText } from '../model/messages/request-check.js'
@@ -340,7 +341,7 @@ export class Client<T = Uint8Array>
   addAuth(scheme: string, auth: string | Uint8Array, options: CallOptions = {}): Promise<void> {
     return this.#call('addAuth', undefined, options, callNames, scope => {
       if (!isText(scheme)) throw badArguments('addAuth: scheme must be a string')
-      if (!isText(auth) && !(auth instanceof Uint8Array)) throw badArguments('addAuth: auth must be a string or bytes')
+      if (!isText(auth) && !isBytes(auth)) throw badArguments('addAuth: auth must be a string or bytes')
       if (auth.length > AUTH_BYTES_MAX) throw badArguments(`addAuth: auth is longer than ${AUTH_BYTES_MAX} bytes`)
       const bytes = typeof auth === 'string' ? new TextEncoder().encode(auth) : auth.slice()
       return this.#shared.session.authenticate({ kind: 'auth', scheme, auth: bytes }, scope)

@@ -70,11 +70,16 @@ interface OwnPeerDependencies extends BackendDependencies {
   openWith(more: StoreOptions, waiting: Waiting): Promise<OpenedPeer>
 }
 
+const OLD_SIGNALS =
+  'start: the global AbortSignal has no any(), as in the jsdom of Jest 29. ' +
+  'Begin the test file with /** @jest-environment node */, or use Jest 30'
+
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
 export async function openOwnPeer(
   dependencies: BackendDependencies,
   { sockets, options } = systemMachine(dependencies),
 ): Promise<Backend> {
+  if (typeof AbortSignal.any !== 'function') throw new ZooKeeperError('BAD_OPTIONS', OLD_SIGNALS)
   const { variables, env, guarded } = dependencies
   const pm2 = pm2Of(env)
   const opener = threadChoice(dependencies)

@@ -20,7 +20,7 @@ export interface CrossingOptions {
 /** Throws BAD_OPTIONS with all validation errors. */
 export function crossingOptions(options: PeerOptions, byDefault: boolean): CrossingOptions {
   // `toStrictEqual` and `instanceof` would fail on the results of calls.
-  if (byDefault && !(structuredClone({}) instanceof Object))
+  if (byDefault && !(globalThis.structuredClone?.({}) instanceof Object))
     throw new ZooKeeperError('BAD_OPTIONS', "messages of a thread are foreign objects in a vm context, such as Jest's")
   const { transport, logger, audit, storage, clock, random, authSchemes = [], signal: _, store, ...rest } = options
   const data = { ...rest, ...(typeof store === 'string' && { store }) }

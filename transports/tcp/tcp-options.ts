@@ -8,6 +8,7 @@
 import { isIPv6 } from 'node:net'
 import { resolve } from 'node:path'
 import { ZooKeeperError } from '../../lib/model/errors.js'
+import { isBytes } from '../../lib/model/is-bytes.js'
 import {
   type Checks,
   isObject,
@@ -101,8 +102,7 @@ export interface ResolvedTcpOptions {
 }
 
 const isHost = (value: unknown) => typeof value === 'string' && (isIPv6(value) || isHostName(value))
-const bytesIn = (value: unknown) =>
-  typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0
+const bytesIn = (value: unknown) => (typeof value === 'string' || isBytes(value) ? Buffer.byteLength(value) : 0)
 const areSecrets = (values: readonly unknown[]) =>
   values.length >= 1 && values.length <= SECRETS_MAX && values.every(value => bytesIn(value) >= SECRET_BYTES_MIN)
 

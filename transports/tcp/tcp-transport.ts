@@ -17,6 +17,7 @@ import {
   connect as tlsConnect,
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
+import { isBytes } from '../../lib/model/is-bytes.js'
 import { CONNECT_MS } from '../../lib/model/timing.js'
 import { type Logger, silentLogger } from '../../lib/platform/logger.js'
 import { asUtf8 } from '../../lib/platform/text-file.js'
@@ -78,7 +79,7 @@ export function tcpFactory(piped?: Uint8Array): typeof tcp {
 /** Copies the secrets, because the application may zero them once it has the transport. */
 function copyOf(options: TcpOptions, secretFile: string | undefined): unknown {
   const { port, host, advertise, insecure, requireEncryption, secret, tls } = options
-  const own = (value: string | Uint8Array) => (value instanceof Uint8Array ? new Uint8Array(value) : value)
+  const own = (value: string | Uint8Array) => (isBytes(value) ? new Uint8Array(value) : value)
   const ownTls = tls && { key: own(tls.key), cert: own(tls.cert), ca: own(tls.ca), names: tls.names?.slice() }
   const secrets = secret && [secret].flat().map(own)
   return { port, host, advertise, insecure, requireEncryption, secret: secrets, secretFile, tls: ownTls }

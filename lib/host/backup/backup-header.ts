@@ -8,6 +8,7 @@ import { isUtf8 } from 'node:buffer'
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { crc32 } from '../../model/codec/checksum.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
 import { BackupFrames, damaged, truncated } from './backup-frames.js'
 
 const MAGIC = Buffer.from('vivarium backup\n')
@@ -81,7 +82,7 @@ const SECRET_BYTES_MAX = 65_536
  * These rules are part of the backup format and must not change. Throws BAD_ARGUMENTS. No message shows a key.
  */
 export function secretOf(key: unknown): Uint8Array {
-  if (typeof key !== 'string' && !(key instanceof Uint8Array))
+  if (typeof key !== 'string' && !isBytes(key))
     throw refused(
       `must be a string or bytes, not ${key === null ? 'null' : typeof key}. Leave it out for no encryption`,
     )

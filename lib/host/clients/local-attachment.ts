@@ -10,6 +10,7 @@ import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
+import { isBytes } from '../../model/is-bytes.js'
 import { type AuthRequest, type ClientRequest, isLookUp, type LookUpRequest } from '../../model/messages/request.js'
 import { isIdentities, requestRefusal, utf8Bytes } from '../../model/messages/request-check.js'
 import type { ResponseAt } from '../../model/messages/response.js'
@@ -283,7 +284,7 @@ export function verifyCredentials(
   known: Identities,
   { address, proved }: ConnectionInfo,
 ): Verified | 'AUTH_FAILED' | 'IDENTITY_LIMIT' {
-  if (typeof scheme !== 'string' || !(auth instanceof Uint8Array)) return 'AUTH_FAILED'
+  if (typeof scheme !== 'string' || !isBytes(auth)) return 'AUTH_FAILED'
   const identities = authenticator.authenticate(scheme, auth, { address, ...(proved && { proved }) })
   // A custom scheme can return anything.
   if (!isIdentities(identities)) return 'AUTH_FAILED'

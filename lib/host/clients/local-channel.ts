@@ -6,6 +6,7 @@ import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { UpdateLocks } from '../../client/channel/update-locks.js'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type ClientId, isSessionId, type SessionId } from '../../model/ids.js'
+import { isBytes } from '../../model/is-bytes.js'
 import type { AuthRequest } from '../../model/messages/request.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import { type Identities, TRUSTED } from '../../model/tree/acl.js'
@@ -205,7 +206,7 @@ export class LocalChannels {
 /** The timeout and the session are sent to the leader, so both must be encodable. */
 function isValid({ timeoutMs, resume, lastZxidSeen }: AttachOptions): boolean {
   if (!Number.isSafeInteger(timeoutMs) || !isZxid(lastZxidSeen)) return false
-  return resume === undefined || (isSessionId(resume.session) && resume.password instanceof Uint8Array)
+  return resume === undefined || (isSessionId(resume.session) && isBytes(resume.password))
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
 import { isText } from '../../model/messages/request-check.js'
 import {
   type Certificates,
@@ -29,7 +30,7 @@ const isName = (value: unknown): boolean => isText(value) && value !== ''
 const name = must(isName, 'a non-empty string')
 
 const source: Check = value => {
-  if (typeof value === 'string' || value instanceof Uint8Array) return undefined
+  if (typeof value === 'string' || isBytes(value)) return undefined
   const { file, ...others } = isRecord(value) ? value : {}
   return isName(file) && Object.keys(others).length === 0 ? undefined : 'must be text, bytes or { file: path }'
 }

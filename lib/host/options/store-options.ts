@@ -1,5 +1,7 @@
 /** The options with which a fleet uses a store. */
+
 import { reasonIn } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
 import { DAY_MS } from '../../model/timing.js'
 import {
   type Checks,
@@ -79,7 +81,7 @@ export type OpenStore = (url: string) => Promise<Store>
 
 const SECRET_BYTES_MIN = 16
 const isSecret = (value: unknown) =>
-  (typeof value === 'string' || value instanceof Uint8Array) && Buffer.byteLength(value) >= SECRET_BYTES_MIN
+  (typeof value === 'string' || isBytes(value)) && Buffer.byteLength(value) >= SECRET_BYTES_MIN
 
 function urlError(value: unknown): string | undefined {
   try {

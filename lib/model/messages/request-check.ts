@@ -9,6 +9,7 @@
  */
 
 import type { ErrorCode } from '../errors.js'
+import { isBytes } from '../is-bytes.js'
 import { isSwitch } from '../members/ensemble-config.js'
 import { isMemberChange } from '../members/member-list.js'
 import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.js'
@@ -170,7 +171,7 @@ function unless(sound: boolean): ErrorCode | undefined {
 }
 
 function isData(value: unknown): boolean {
-  return value === null || value instanceof Uint8Array
+  return value === null || isBytes(value)
 }
 
 function isLifetime(value: Lifetime | undefined): boolean {

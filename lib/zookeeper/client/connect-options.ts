@@ -2,6 +2,7 @@
 
 import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
+import { isBytes } from '../../model/is-bytes.js'
 import type { AuthRequest } from '../../model/messages/request.js'
 import { isText } from '../../model/messages/request-check.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
@@ -102,19 +103,20 @@ export interface WireOptions extends Pick<ConnectOptions, 'secret' | 'secretFile
 /** The default `jute.maxbuffer`. A server closes the connection on a longer request. */
 const FRAME_BYTES_MAX = 0xfffff
 
-const isBytes = (value: unknown): boolean => isText(value) || value instanceof Uint8Array
+const isTextOrBytes = (value: unknown): boolean => isText(value) || isBytes(value)
 const isPem = (value: unknown): boolean =>
-  isBytes(value) && secretTextOf(Buffer.from(value as string)).includes('-----BEGIN ')
+  isTextOrBytes(value) && secretTextOf(Buffer.from(value as string)).includes('-----BEGIN ')
 const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? Object(value) : {})
 const fieldOf = (value: unknown, name: string): unknown => fieldsOf(value)[name]
-const isProof = (value: unknown): boolean => isText(fieldOf(value, 'scheme')) && isBytes(fieldOf(value, 'credentials'))
+const isProof = (value: unknown): boolean =>
+  isText(fieldOf(value, 'scheme')) && isTextOrBytes(fieldOf(value, 'credentials'))
 const isLogin = (value: unknown): boolean => isText(fieldOf(value, 'username')) && isText(fieldOf(value, 'password'))
 const isFile = (value: unknown): boolean =>
   isText(fieldOf(value, 'file')) && fieldOf(value, 'file') !== '' && Object.keys(fieldsOf(value)).length === 1
-const isStore = (value: unknown): boolean => value instanceof Uint8Array || isFile(value)
+const isStore = (value: unknown): boolean => isBytes(value) || isFile(value)
 const isTrust = (value: unknown): boolean => [value].flat().every(each => isStore(each) || isPem(each))
 const pem = must(value => isPem(value) || isFile(value), 'the content of a PEM file, or { file: path }')
-const passphrase = must(value => isBytes(value) || isFile(value), 'text, bytes or { file: path }')
+const passphrase = must(value => isTextOrBytes(value) || isFile(value), 'text, bytes or { file: path }')
 
 const checks: Checks = {
   connectTimeoutMs: wholeNumber({ min: 1, max: TIMER_MS_MAX }),

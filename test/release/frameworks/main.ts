@@ -6,6 +6,7 @@
  */
 import { describeFleet } from './fleet.js'
 import { describeHostVersions } from './host-versions.js'
+import { describeJestJsdom } from './jest-jsdom.js'
 import { describeNestVersions } from './nest-versions.js'
 import { describeNestWorker } from './nest-worker.js'
 import { describeNextDev } from './next-dev.js'
@@ -18,6 +19,7 @@ describe('the packed package', function () {
   this.timeout(600_000)
   for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
   describeHostVersions()
+  describeJestJsdom()
   describeNestVersions()
   describeNestWorker()
   describeNextDev()
