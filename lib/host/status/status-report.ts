@@ -133,8 +133,8 @@ export interface StatusReport {
   /** Whether the upgrade to this release is confirmed, and which members hold it back. */
   readonly upgrade: UpgradeReport
   /**
-   * Writes are refused with STORAGE_LOW: free disk space is below `diskFreeBytesMin`, memory is nearly full, or the data
-   * directory is missing.
+   * Writes are refused with STORAGE_LOW: free disk space is below `diskFreeBytesMin`, memory is nearly full, or the
+   * data directory is missing.
    */
   readonly storageLow: boolean
   /** The longest commit times of the last 10 s: waiting for libuv's pool, and for the disk. */
