@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
-import { heapFlag, oldSpaceMiB } from './heap-flags.js'
+import { heapFlag, oldSpaceMiB } from '../model/heap-flags.js'
 import { setImmediate } from './timers.js'
 
 export interface MemoryUse {

@@ -61,7 +61,7 @@ export const layers: readonly Layer[] = [
     reason: 'loads a dependency at its first use',
   },
 
-  { name: 'platform', may: ['node:async_hooks'], mayAsType: ['platform/system', 'rxjs'] },
+  { name: 'platform', may: ['node:async_hooks', 'node:timers'], mayAsType: ['platform/system', 'rxjs'] },
   {
     name: 'platform/system',
     files: ['clock', 'random', 'pool-sampler', 'process-facts'].map(name => `lib/platform/${name}.ts`),

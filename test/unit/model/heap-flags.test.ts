@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
 import { expect } from 'chai'
-import { oldSpaceMiB } from '../../../lib/platform/heap-flags.js'
+import { oldSpaceMiB } from '../../../lib/model/heap-flags.js'
 import { oldGenerationLimit } from '../../../lib/platform/memory-gauge.js'
 import { heapLimits } from '../../../lib/thread/node/spawn-worker.js'
 
