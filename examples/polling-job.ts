@@ -1,9 +1,9 @@
 // One process at a time polls, as often as the settings say. A database refuses the late writes of a former leader.
 import { exhaustMap, fromEvent, interval, switchMap, take, takeUntil } from 'rxjs'
 import { settings, start } from 'vivarium'
-import { lead$, untilShutdown } from 'vivarium/recipes'
+import { lead$ } from 'vivarium/recipes'
 
-const zk = await start()
+const zk = await start({ stopOnSignal: true })
 const config = await settings(zk, '/config/poll', { defaults: { everyMs: 3_600_000 } })
 
 // In SQL: UPDATE polls SET count = count + 1, fence = $1 WHERE fence <= $1
@@ -26,7 +26,7 @@ const polls$ = lead$(
   { signal: zk.signal },
 )
 // Without take, it goes on until the service shuts down.
-const polling = untilShutdown(zk, () => polls$.pipe(take(2)).forEach(console.log))
+const polling = polls$.pipe(take(2)).forEach(console.log)
 
 await zk.set('/config/poll', { everyMs: 50 }, { upsert: true, parents: true }) // or any other instance does
 await polling

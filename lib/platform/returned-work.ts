@@ -33,8 +33,13 @@ export function isPromiseList(value: unknown): value is readonly unknown[] {
   return Array.isArray(value) && value.some(each => hasKeys(each) && 'then' in each && isPromise(each))
 }
 
+/** Also in a list, as `map` returns it for a function that makes one. */
+export function hasObservableWork(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(isObservableWork) : isObservableWork(value)
+}
+
 export function isUnfinished(result: unknown): boolean {
-  return hasKeys(result) && (isObservableWork(result) || isOpenSubscription(result) || isPromiseList(result))
+  return hasKeys(result) && (hasObservableWork(result) || isOpenSubscription(result) || isPromiseList(result))
 }
 
 /** Test a result with `in`, because it may be a proxy that throws for unknown keys, as an assertion of chai does. */

@@ -17,7 +17,7 @@ import { lead } from '../../recipes/locks/lead.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import type { QueueItem } from '../../recipes/queue/queue-item.js'
 import { Schedule } from '../../recipes/schedule/schedule.js'
-import { runToEnd, runWhileHeld } from '../../recipes/work/work-result.js'
+import { noticedAbortOf, runToEnd, runWhileHeld } from '../../recipes/work/work-result.js'
 import { scheduleArguments } from './cron-options.js'
 import type { FoundJob } from './find-jobs.js'
 
@@ -54,8 +54,11 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
   /** The recipe keeps the error as the outcome of the run or of the delivery. */
   const logged = logsItsErrors(async (argument: { readonly lease: Pick<Lease, 'signal'> }): Promise<void> => {
     try {
+      const lease = argument.lease as Lease
+      // The worker of a queue has that rule itself.
+      const noticed = declaration.kind === 'FleetCron' ? noticedAbortOf(lease) : undefined
       const result = await call(argument)
-      if (isUnfinished(result)) await runToEnd(result, argument.lease as Lease, path)
+      if (isUnfinished(result)) await runToEnd(result, lease, path, noticed)
     } catch (error) {
       log(error, argument.lease)
       throw error

@@ -12,6 +12,8 @@ let running = 0
 export class Handling {
   readonly ended: Promise<void>
   isRunning = true
+  /** The signal of the lease, once the handler has read it. */
+  signal: AbortSignal | undefined
   readonly #clock: ClientClock
   readonly #rootBeganAt: number
   #resolve!: () => void

@@ -5,14 +5,14 @@
  * - Every request that a handler has begun is answered before BYE.
  */
 import type { Observable } from 'rxjs'
-import { Callback } from '../../client/session/callback.js'
+import { Callback, callbackLog } from '../../client/session/callback.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { type Codec, tryDecode } from '../../client/values/codec.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { isObservableWork, isUnfinished } from '../../platform/returned-work.js'
+import { isObservable, isObservableWork, isUnfinished } from '../../platform/returned-work.js'
 import { aborted, waitFor } from '../../platform/waits.js'
 import { Partition } from '../groups/partition.js'
 import type { Lease } from '../lease/lease.js'
@@ -86,6 +86,8 @@ const RELEASE_MS = 60_000
 /** How long this instance waits for the handlers of a lost lease before it contends again. No other one waits. */
 const LOST_MS = 4000
 const WARNING_INTERVAL_MS = 10_000
+const SUBJECT =
+  'the handler of a service has returned a subject, which is sent as it is. For its next value, return it with take(1)'
 
 export class Services<T> implements Protocol {
   readonly #zk: AnyClient
@@ -299,8 +301,10 @@ export class Services<T> implements Protocol {
     meter.runningHandlers += 1
     try {
       let answer = await handler.call(handling, ...given)
-      if (isUnfinished(answer))
-        answer = await handler.finish(() => handling.run(() => runToEnd(answer, given[2], path)))
+      if (isUnfinished(answer)) {
+        const finish = () => runToEnd(answer, given[2], path, () => handling.signal?.reason)
+        answer = await handler.finish(() => handling.run(finish))
+      } else if (isObservable(answer)) callbackLog(this.#internals).warnOnce(SUBJECT, { path })
       hasAnswered = true
       const frame = encodeFrame(Type.ANSWER, request.number, '', payloadOf(this.#codec, answer as T, this.#mesh.path))
       if (!request.link.offer(frame)) fail('OVERLOADED', 'the answer does not fit into the queue for the caller')

@@ -42,7 +42,7 @@ export class Share {
     this.#events = events
     this.#controller = controllerOf(grant)
     onAbort(grant.signal, () => this.#controller.abort(grant.signal.reason))
-    this.lease = withSignal(grant, () => this.#running.get(currentHandling()!) ?? this.#controller.signal)
+    this.lease = withSignal(grant, () => this.#readSignal())
   }
 
   /** Reading the signal checks the deadline of the lease. */
@@ -78,6 +78,14 @@ export class Share {
     }
     this.#isDrained = true
     this.#enter(ShareState.AS_IN_TREE)
+  }
+
+  #readSignal(): AbortSignal {
+    const handling = currentHandling()
+    const signal = handling && this.#running.get(handling)
+    if (handling === undefined || signal === undefined) return this.#controller.signal
+    handling.signal = signal
+    return signal
   }
 
   get #isBusy(): boolean {

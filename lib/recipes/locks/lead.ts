@@ -22,7 +22,7 @@ import { checkWait, Retry, type WaitOptions } from '../lease/scope.js'
 import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { subscribeWhileHeld } from '../work/work-result.js'
+import { noticedAbortOf, subscribeWhileHeld } from '../work/work-result.js'
 import { ANY_LOCK, LOCK } from './lock.js'
 import { checkedObservable, fromCall, warnOfUnfinished } from './run.js'
 
@@ -104,13 +104,13 @@ export function lead$<Work extends Observable<unknown>>(
   options: LeadOptions = {},
 ): Observable<ObservedValueOf<Work>> {
   checkedElection('lead$', zk, path, work, options)
-  return fromCall<ObservedValueOf<Work>>(options.signal, async (signal, subscriber) => {
+  return fromCall<ObservedValueOf<Work>>(zk, options.signal, async (signal, subscriber) => {
     let failure: unknown
     const subscribe = async (lease: Lease): Promise<void> => {
-      const readsBefore = lease.signalReads
+      const noticed = noticedAbortOf(lease)
       try {
         const work$ = checkedObservable<ObservedValueOf<Work>>('lead', await work(lease), path)
-        await subscribeWhileHeld(work$, lease, readsBefore, subscriber)
+        await subscribeWhileHeld(work$, lease, noticed, subscriber)
       } catch (error) {
         if (lease.ownSignal.reason === undefined) failure = error
         throw error

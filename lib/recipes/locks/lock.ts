@@ -59,8 +59,9 @@ export class FairLock {
    * and releases the lease at its end. Unsubscribing ends the work at once, and releases the lease too.
    *
    * It fails as `run` does, and whenever the work is cut short: with LEASE_LOST, also when the client is closed, and
-   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete. The stream
-   * fails with ABORTED after that time, and also if the work has read `lease.signal`. Throws BAD_ARGUMENTS.
+   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete, and the
+   * stream then fails with ABORTED. Work that has read `lease.signal` counts as cut short by that abort, even if it
+   * completes. Throws BAD_ARGUMENTS.
    *
    * @example lock.run$(({ fence }) => http.post(url, { fence })).subscribe({ next: show, error: console.error })
    */
@@ -68,7 +69,7 @@ export class FairLock {
     work: (lease: Lease) => Work | Promise<Work>,
     options: LockRunOptions = {},
   ): Observable<ObservedValueOf<Work>> {
-    return runWithLease$(this, work, options)
+    return runWithLease$(this.#zk, this, work, options)
   }
 
   /**

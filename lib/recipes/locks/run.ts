@@ -5,19 +5,21 @@
  */
 import { Observable } from 'rxjs'
 import { type CallbackSite, callbackLog, isInterruption, WORK_SLOW_MS } from '../../client/session/callback.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { inSubscriberContext } from '../../client/streams/rxjs.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { STOP_WORK_MS, TIMER_MS_MAX } from '../../model/timing.js'
 import { parentOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { isObservable, isPromiseList, isUnfinished } from '../../platform/returned-work.js'
-import { onAbort } from '../../platform/waits.js'
+import { isObservable, isOpenSubscription, isPromiseList, isUnfinished } from '../../platform/returned-work.js'
+import { onAbort, waitFor } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { checkNames } from '../lease/recipe-options.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
 import { ObservableWork } from '../work/observable-work.js'
 import { withRunTimeout } from '../work/run-timeout.js'
-import type { WorkSubscriber } from '../work/work-result.js'
+import { noticedAbortOf, type WorkSubscriber } from '../work/work-result.js'
 
 /** The options of `run` and `run$` of a lock or semaphore. */
 export interface LockRunOptions extends WaitOptions {
@@ -67,6 +69,7 @@ export async function runWithLease<R>(lock: Lockable, work: Work<R>, options: Lo
 
 /** @param ownOptions the names of the lock's own options */
 export function runWithLease$<R>(
+  zk: AnyClient,
   lock: Lockable,
   work: Work<Observable<unknown>>,
   options: LockRunOptions,
@@ -76,8 +79,9 @@ export function runWithLease$<R>(
   checkNames('run$', options, ['signal', 'timeout', 'runTimeoutMs', ...ownOptions])
   checkWait('run$', options.signal, options.timeout)
   checkedRunTimeout('run$', options, lock.path)
-  return fromCall<R>(options.signal, (signal, { next, unsubscribed }) => {
+  return fromCall<R>(zk, options.signal, (signal, { next, unsubscribed }) => {
     const subscribe = async (lease: Lease): Promise<void> => {
+      const noticed = noticedAbortOf(lease)
       const work$ = checkedObservable<R>('run', await work(lease), lock.path)
       const running = new ObservableWork(lease)
       running.cancelAt(unsubscribed)
@@ -88,7 +92,7 @@ export function runWithLease$<R>(
         throw error === signal.reason ? lease.ownSignal.reason : error
       }
       // Work that completes after an abort does not say whether it has finished. Work without the signal must have.
-      if (signal.aborted && lease.signalReads > 0) throw lease.ownSignal.reason
+      if (signal.aborted && noticed() !== undefined) throw noticed()
     }
     return runWithLease(lock, subscribe, { ...options, signal })
   })
@@ -96,19 +100,28 @@ export function runWithLease$<R>(
 
 /** Each subscription makes the call, and ends as it does. Its signal aborts with `outer`, and at `unsubscribe`. */
 export function fromCall<R>(
+  zk: AnyClient,
   outer: AbortSignal | undefined,
   call: (signal: AbortSignal, subscriber: WorkSubscriber<R>) => Promise<unknown>,
 ): Observable<R> {
+  const internals = internalsOf(zk)
   const values$ = new Observable<R>(subscriber => {
     const [stop, unsubscribe] = [new AbortController(), new AbortController()]
     // AbortSignal.any would leave an entry in a long-lived signal for each subscription.
     const unlisten = outer && onAbort(outer, () => stop.abort(outer.reason))
     if (outer?.aborted) stop.abort(outer.reason)
-    call(stop.signal, { next: value => subscriber.next(value), unsubscribed: unsubscribe.signal }).then(
+    const begin = () => call(stop.signal, { next: value => subscriber.next(value), unsubscribed: unsubscribe.signal })
+    // After an abort or an end of the client, a call ends without I/O. With `repeat` or `retry`, no timer would run.
+    const mayEndAtOnce = stop.signal.aborted || internals.session === undefined
+    const nextTurn = () => waitFor(internals.clock, { ms: 0, isAwaited: true }, () => undefined)
+    const ended = (mayEndAtOnce ? nextTurn().then(begin) : begin()).then(
       () => subscriber.complete(),
       error => subscriber.error(error),
     )
+    // With `zk.signal`, the stop of `start()` is this call's graceful stop, and must not close the client under it.
+    const forgetStop = outer && internals.started?.beforeStop(async () => outer.aborted && (await ended))
     return () => {
+      forgetStop?.()
       unlisten?.()
       // Without a reason, each abort would create an error with a stack.
       stop.abort('unsubscribed')
@@ -128,8 +141,8 @@ export function warnOfUnfinished(call: 'run' | 'lead', result: unknown, lease: L
   if (!isUnfinished(result)) return
   const [what, remedy] = isPromiseList(result)
     ? ['a list of promises', 'Return Promise.all(list)']
-    : [isObservable(result) ? 'an observable' : 'a subscription', `Return the observable to ${call}$ instead`]
-  const message = `the function of ${call} has returned ${what}, whose work runs without the lease. ${remedy}`
+    : [isOpenSubscription(result) ? 'a subscription' : 'an observable', `Return the observable to ${call}$ instead`]
+  const message = `the function of ${call} has returned ${what}, and the lease does not cover its work. ${remedy}`
   callbackLog(lease.internals).warnOnce(message, { path: parentOf(lease.path) })
 }
 

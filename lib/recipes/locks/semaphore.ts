@@ -109,8 +109,9 @@ export class Semaphore {
    * and releases the lease at its end. Unsubscribing ends the work at once, and releases the lease too.
    *
    * It fails as `run` does, and whenever the work is cut short: with LEASE_LOST, also when the client is closed, and
-   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete. The stream
-   * fails with ABORTED after that time, and also if the work has read `lease.signal`. Throws BAD_ARGUMENTS.
+   * with OPERATION_TIMEOUT at `runTimeoutMs`. After `signal` has aborted, the work gets 5 s to complete, and the
+   * stream then fails with ABORTED. Work that has read `lease.signal` counts as cut short by that abort, even if it
+   * completes. Throws BAD_ARGUMENTS.
    *
    * @example from(urls).pipe(mergeMap(url => semaphore.run$(() => download$(url))))
    */
@@ -118,7 +119,7 @@ export class Semaphore {
     work: (lease: Lease) => Work | Promise<Work>,
     options: PermitOptions & LockRunOptions = {},
   ): Observable<ObservedValueOf<Work>> {
-    return runWithLease$(this, work, options, ['permits'])
+    return runWithLease$(this.#zk, this, work, options, ['permits'])
   }
 
   /**

@@ -51,7 +51,7 @@ export interface TakeOptions extends WaitOptions {
 
 interface Worker<T> {
   readonly internals: ClientInternals
-  readonly site: CallbackSite
+  readonly site: CallbackSite & { readonly path: string }
   readonly handler: Callback<[QueueItem<T>], unknown>
   readonly signal: AbortSignal | undefined
   readonly runTimeoutMs: number | undefined

@@ -6,7 +6,7 @@ import { isUnfinished } from '../../platform/returned-work.js'
 import type { Lease } from '../lease/lease.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { withRunTimeout } from '../work/run-timeout.js'
-import { runToEnd } from '../work/work-result.js'
+import { noticedAbortOf, runToEnd } from '../work/work-result.js'
 import type { CronTimes } from './cron-times.js'
 
 /** The run that a job is called with. */
@@ -48,8 +48,9 @@ export function callJob(
   const fields = { due: due.toISOString(), attempt }
   const call = async (): Promise<undefined> => {
     try {
+      const noticed = noticedAbortOf(lease)
       const result = await callback.call(run)
-      if (isUnfinished(result)) await callback.finish(() => runToEnd(result, lease, path))
+      if (isUnfinished(result)) await callback.finish(() => runToEnd(result, lease, path, noticed))
     } catch (error) {
       if (!isInterruption(error, lease.signal)) callback.failed(error, fields)
       throw error

@@ -15,6 +15,7 @@ import { runTimeoutOf } from './run-timeout.js'
 /** One subscription. Create it, add further reasons to cancel it, and then call `subscribe`. */
 export class ObservableWork {
   readonly #lease: Lease
+  readonly #timeout: AbortSignal
   readonly #watches = new Subscription()
   #subscriber: Subscriber<never> | undefined
   #reject: ((error: unknown) => void) | undefined
@@ -23,13 +24,16 @@ export class ObservableWork {
 
   constructor(lease: Lease) {
     this.#lease = lease
+    this.#timeout = runTimeoutOf(lease)
     const ended = (): void => this.#watchUntilGivenBack()
     const sessionEnded = (error: ZooKeeperError): void => {
       if (this.#mayGoOn() && error.code === 'CLOSED') this.#cancel(error)
     }
     this.#watches.add(onSettled(lease.lost, ended, ended))
     this.#watches.add(lease.session.onEnd(sessionEnded))
-    this.cancelAt(runTimeoutOf(lease))
+    // First, so that a teardown finds `lease.signal` aborted.
+    this.#watches.add(lease.abortWith(this.#timeout))
+    this.cancelAt(this.#timeout)
   }
 
   /** Whether it was unsubscribed before its end. */
@@ -103,7 +107,8 @@ export class ObservableWork {
   /** Reads the clock, because after a stall the work's own timer may run before that of the lease. */
   #mayGoOn(): boolean {
     const { whyEnded, session, internals, path } = this.#lease
-    if (hasCode(whyEnded, 'LEASE_LOST')) this.#cancel(whyEnded)
+    if (this.#timeout.aborted) this.#cancel(this.#timeout.reason)
+    else if (hasCode(whyEnded, 'LEASE_LOST')) this.#cancel(whyEnded)
     else if (whyEnded !== undefined && !this.#isGivenBack && session.heldUntil <= internals.clock.now())
       this.#cancel(lossOf(path, 'deadline'))
     return this.#cancelled === undefined

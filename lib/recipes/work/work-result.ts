@@ -7,16 +7,25 @@ import { Observable, type Subscription } from 'rxjs'
 import { callbackLog } from '../../client/session/callback.js'
 import { STOP_WORK_MS } from '../../model/timing.js'
 import { parentOf } from '../../model/tree/path.js'
-import { isObservableWork, isOpenSubscription, isPromiseList } from '../../platform/returned-work.js'
+import {
+  hasObservableWork,
+  isObservableWork,
+  isOpenSubscription,
+  isPromiseList,
+  isUnfinished,
+} from '../../platform/returned-work.js'
 import type { Lease } from '../lease/lease.js'
 import { ObservableWork } from './observable-work.js'
 
 const SUBSCRIBED =
   'a function has returned a subscription, so it counts as done while its work goes on. ' +
   'Return the observable, and do not subscribe to it'
+const NESTED =
+  'a function has returned observables inside a list or another observable, and nothing subscribes to those. ' +
+  'Join them with forkJoin or mergeMap'
 const NOT_ENDED =
   `an observable has not ended ${STOP_WORK_MS} ms after its lease's signal, and is unsubscribed. Its function reads ` +
-  "lease.signal, so end it with takeUntil(fromEvent(lease.signal, 'abort'))"
+  "lease.signal, so end it with takeUntil(fromEvent(lease.signal, 'abort')), after any retry or repeat"
 
 /** Resolves with all values. Unlike `Promise.all`, it waits for the others after a failure. */
 async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
@@ -27,39 +36,54 @@ async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
   })
 }
 
-/** For work that ends by itself, such as that on an item. Resolves with its answer. */
-export async function runToEnd(result: unknown, lease: Lease, path: string | undefined): Promise<unknown> {
-  if (isObservableWork(result)) return new ObservableWork(lease).subscribe(result)
-  if (isPromiseList(result)) return allEnded(result)
+/** The reason of an abort that the work may have noticed. Undefined if there is none. */
+export type NoticedAbort = () => unknown
+
+/** Call it before the application's function. Work that has not read `lease.signal` cannot notice an abort. */
+export function noticedAbortOf(lease: Lease): NoticedAbort {
+  const readsBefore = lease.signalReads
+  return () => (lease.signalReads > readsBefore ? lease.ownSignal.reason : undefined)
+}
+
+/**
+ * For work that ends by itself, such as that on an item. Resolves with its answer.
+ *
+ * @param noticed an observable that completes after this abort fails with it, since `takeUntil` may have cut it short
+ */
+export async function runToEnd(result: unknown, lease: Lease, path: string, noticed?: NoticedAbort): Promise<unknown> {
+  let answer = result
+  if (isObservableWork(result)) {
+    answer = await new ObservableWork(lease).subscribe(result)
+    if (noticed?.() !== undefined) throw noticed()
+  } else if (isPromiseList(result)) answer = await allEnded(result)
   // It may be meant never to end, so a wait could stop the worker.
-  if (isOpenSubscription(result)) callbackLog(lease.internals).warnOnce(SUBSCRIBED, { path })
-  return result
+  else if (isOpenSubscription(result)) callbackLog(lease.internals).warnOnce(SUBSCRIBED, { path })
+  if (hasObservableWork(answer)) callbackLog(lease.internals).warnOnce(NESTED, { path })
+  return answer
 }
 
 /** For work that lasts as long as its lease, such as that on a share. A subscription ends with the lease too. */
 export async function runWhileHeld(work: () => unknown, lease: Lease): Promise<void> {
-  const readsBefore = lease.signalReads
+  const noticed = noticedAbortOf(lease)
   const result = await work()
-  if (isPromiseList(result)) await allEnded(result)
-  else if (isObservableWork(result)) await subscribeWhileHeld(result, lease, readsBefore)
+  if (isObservableWork(result)) await subscribeWhileHeld(result, lease, noticed)
   else if (isOpenSubscription(result))
-    await subscribeWhileHeld(untilClosed(result), lease, readsBefore).finally(() => result.unsubscribe())
+    await subscribeWhileHeld(untilClosed(result), lease, noticed).finally(() => result.unsubscribe())
+  else if (isUnfinished(result)) await runToEnd(result, lease, parentOf(lease.path))
 }
 
 /**
  * Resolves when `work$` completes, or the lease ends. It is unsubscribed when the lease's signal aborts. Work that has
  * read that signal may end itself, as with `takeUntil` before `concatMap`, and gets time for that.
- *
- * @param readsBefore the lease's `signalReads` before the application's function was called
  */
 export async function subscribeWhileHeld<R>(
   work$: Observable<R>,
   lease: Lease,
-  readsBefore: number,
+  noticed: NoticedAbort,
   subscriber?: WorkSubscriber<R>,
 ): Promise<void> {
   const work = new ObservableWork(lease)
-  const graceMs = (): number => (lease.signalReads > readsBefore ? STOP_WORK_MS : 0)
+  const graceMs = (): number => (noticed() === undefined ? 0 : STOP_WORK_MS)
   const late = (): void => callbackLog(lease.internals).warnOnce(NOT_ENDED, { path: parentOf(lease.path) })
   if (subscriber) work.cancelAt(subscriber.unsubscribed)
   work.cancelAt(lease.ownSignal, graceMs, late)

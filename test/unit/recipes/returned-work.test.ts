@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect } from 'chai'
 import {
   BehaviorSubject,
+  concat,
   defer,
   finalize,
   firstValueFrom,
@@ -18,7 +19,7 @@ import {
   tap,
   toArray,
 } from 'rxjs'
-import { type Client, durable, json, type Logger, Peer, ZooKeeperError } from '../../../lib/index.js'
+import { type Client, durable, json, type Logger, Peer, start, ZooKeeperError } from '../../../lib/index.js'
 import { logLine } from '../../../lib/platform/logger.js'
 import {
   Bus,
@@ -36,6 +37,7 @@ import {
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { contentOf, record, resultOf } from '../../support/peers/observations.js'
 import { refused } from '../../support/refusal.js'
+import { eventually } from '../../support/until.js'
 
 const EACH_SECOND = '* * * * * *'
 
@@ -113,6 +115,13 @@ describe('work that a function returns', () => {
       await ensemble.until(() => active === 1)
       await zk.close()
       expect(await lost).to.equal('LEASE_LOST')
+    })
+
+    it('has aborted lease.signal when runTimeoutMs ends the work', async () => {
+      const seen: boolean[] = []
+      const work = ({ signal }: Lease) => NEVER.pipe(finalize(() => seen.push(signal.aborted)))
+      await refused(ensemble.run(lastValueFrom(lock.run$(work, { runTimeoutMs: 10 }))), 'OPERATION_TIMEOUT')
+      expect(seen).to.deep.equal([true])
     })
 
     it('leaves the wait queue when a waiter unsubscribes', async () => {
@@ -207,6 +216,32 @@ describe('work that a function returns', () => {
     it('completes without a leadership if its signal has already aborted', async () => {
       const none$ = lead$(zk, '/lead', () => of(1), { signal: AbortSignal.abort() })
       expect(await ensemble.run(lastValueFrom(none$.pipe(toArray())))).to.deep.equal([])
+    })
+
+    it('lets timers run between the subscriptions of repeat, after its signal and after close()', async () => {
+      for (const signal of [AbortSignal.abort(), undefined]) {
+        if (signal === undefined) await zk.close()
+        let [rounds, roundsAtTimer] = [0, Number.NaN]
+        ensemble.clockOf(1).schedule(0, () => {
+          roundsAtTimer = rounds
+        })
+        const counted$ = lead$(zk, '/lead', () => of(1), { signal }).pipe(finalize(() => rounds++))
+        await lastValueFrom(counted$.pipe(repeat(50), toArray()))
+        expect(roundsAtTimer).to.be.below(2)
+      }
+    })
+
+    it('holds up the stop of start() only if it has zk.signal', async () => {
+      const started = await start({ env: {}, logger, peer: { thread: false } })
+      const seen: string[] = []
+      const save = () => started.sync().then(() => seen.push('saved'))
+      const work = (lease: Lease) => concat(endless$.pipe(untilAbort(lease)), defer(save), defer(save))
+      const own = record(lead$(started, '/own', work, { signal: started.signal }))
+      const other = record(lead$(started, '/other', work, { signal: new AbortController().signal }))
+      await eventually(() => expect(active).to.equal(2))
+      await started.close()
+      await eventually(() => expect([...own.ends, ...other.ends]).to.deep.equal(['complete', 'complete']))
+      expect([seen, own.values.length, other.values]).to.deep.equal([['saved', 'saved'], 2, []])
     })
 
     it('fails with the error of its work, also if that has the code CLOSED', async () => {
@@ -308,6 +343,20 @@ describe('work that a function returns', () => {
       expect((await firstValueFrom(schedule.state$)).last?.outcome).to.equal('failed')
     })
 
+    it('is repeated if it ends at the signal of a graceful stop', async () => {
+      const stop = new AbortController()
+      const schedule = await Schedule.open(zk, '/schedule', '* * * * *')
+      const work = ({ lease }: { lease: Pick<Lease, 'signal'> }) => endless$.pipe(untilAbort(lease))
+      const all = [queue.work(work, { signal: stop.signal }), schedule.run(work, { signal: stop.signal })]
+      await ensemble.until(() => active === 2, 70_000)
+      stop.abort()
+      await ensemble.run(Promise.all(all))
+      const attempts: number[] = []
+      void resultOf(schedule.run(({ attempt }) => attempts.push(attempt)))
+      await ensemble.advance(1000)
+      expect([attempts, await queue.size(), lines]).to.deep.equal([[2], 1, []])
+    })
+
     it('is unsubscribed when its znode is deleted', async () => {
       const paths: string[] = []
       void resultOf(queue.work(({ lease }) => paths.push(lease.path) === 1 && endless$))
@@ -357,6 +406,24 @@ describe('work that a function returns', () => {
   })
 
   describe('a service', () => {
+    it('fails a request that ends at the signal of a move, and answers one that has not read it', async () => {
+      const bus = await ensemble.run(Bus.open(zk, '/bus'))
+      const handle = (key: string, _: unknown, lease: Lease) =>
+        key === 'cut' ? after$(2000).pipe(untilAbort(lease), toArray()) : after$(2000)
+      const service = await ensemble.run(bus.serve('s', handle))
+      const answers = ['cut', 'whole'].map(key => bus.request('s', key, 1).catch(error => error.cause.code))
+      await ensemble.advance(100)
+      await ensemble.run(service.close())
+      expect(await Promise.all(answers)).to.deep.equal(['ABORTED', 'done'])
+    })
+
+    it('warns once of a subject as the answer', async () => {
+      const bus = await ensemble.run(Bus.open(zk, '/bus'))
+      await ensemble.run(bus.serve('s', () => new BehaviorSubject(1)))
+      for (const _ of [1, 2]) await ensemble.run(bus.request('s', 'key', 1))
+      expect(lines.filter(line => line.includes('take(1)'))).to.have.length(1)
+    })
+
     it('fails a request whose observable loses the lease, and ends onRelease after 60 s', async () => {
       const bus = await ensemble.run(Bus.open(zk, '/bus'))
       const service = await ensemble.run(bus.serve('s', () => endless$, { onRelease: () => endless$ }))
@@ -421,6 +488,8 @@ describe('work that a function returns', () => {
       'a listener of lead': [() => lead(zk, '/lead', listen), 'await lease.lost'],
       'a listener of an async lead': [() => lead(zk, '/lead', async lease => listen(lease)), 'await lease.lost'],
       'a subscription of an item': [() => onItem(() => NEVER.subscribe()), 'Return the observable'],
+      'a list of observables': [() => onItem(() => [endless$]), 'forkJoin'],
+      'an observable of observables': [() => onItem(() => of(endless$)), 'mergeMap'],
       'an observable of onShares': [onShares, 'lastValueFrom'],
       'an observable of durable': [() => durable(zk, () => endless$), 'lastValueFrom'],
       'an observable of untilShutdown': [() => untilShutdown(zk, () => endless$), 'forEach'],
