@@ -4,8 +4,7 @@ import { isObservableWork, NOT_SUBSCRIBED } from '../platform/returned-work.js'
 import type { Client } from './client.js'
 import { internalsOf } from './session/client-internals.js'
 import type { CallOptions } from './values/client-options.js'
-
-const warned = new WeakSet<object>()
+import { warnOnce } from './values/warn-once.js'
 
 /**
  * Calls `work`, and resolves with its result when all that this client has written and read since its start would
@@ -48,10 +47,7 @@ export async function durable(
   if (confirmed === undefined)
     throw new ZooKeeperError('UNIMPLEMENTED', 'durable: the client comes from an earlier release of vivarium')
   const result = await confirmed
-  if (isObservableWork(result) && !warned.has(internals)) {
-    warned.add(internals)
-    internals.warn(`the function of durable ${NOT_SUBSCRIBED}`, {})
-  }
+  if (isObservableWork(result)) warnOnce(internals, `the function of durable ${NOT_SUBSCRIBED}`, {})
   return result
 }
 

@@ -5,6 +5,7 @@
  */
 import { findInternals } from '../client/session/client-internals.js'
 import { badArguments } from '../client/values/client-options.js'
+import { warnOnce } from '../client/values/warn-once.js'
 import { type ErrorCode, hasCode } from '../model/errors.js'
 import { STOP_WORK_MS } from '../model/timing.js'
 import { LOGGER, type Logger } from '../platform/logger.js'
@@ -28,7 +29,6 @@ export interface Closable {
 const STOP_CODES: readonly ErrorCode[] = ['ABORTED', 'CLOSED', 'LEASE_LOST', 'SESSION_EXPIRED', 'CONNECTION_LOSS']
 
 const shutdowns = new WeakMap<Closable, Shutdown>()
-const warned = new WeakSet<Closable>()
 let calls = 0
 
 /**
@@ -87,10 +87,8 @@ function warnOfUnfinished(target: Closable, result: unknown): void {
     ? 'a list of promises, which a stop does not wait for. Return Promise.all(list)'
     : 'a stream, which it neither subscribes to nor waits for. Return a promise, such as stream$.forEach(handle)'
   const message = `the function of untilShutdown has returned ${remedy}`
-  if (warned.has(target)) return
-  warned.add(target)
   const log = findInternals(target) ?? (target as { readonly [LOGGER]?: Logger })[LOGGER]
-  log?.warn(message, {})
+  if (log !== undefined) warnOnce(log, message, {})
 }
 
 function shutdownOf(target: Closable & { readonly [SHUTDOWN]?: Shutdown }): Shutdown {

@@ -9,6 +9,7 @@ import { currentContext, isPromise } from '../../platform/async-context.js'
 import { FailureLog } from '../../platform/failure-log.js'
 import type { LogFields } from '../../platform/logger.js'
 import { checkUnawaited, NOT_SUBSCRIBED } from '../../platform/returned-work.js'
+import { warnOnce } from '../values/warn-once.js'
 import type { ClientInternals } from './client-internals.js'
 
 type Internals = Pick<ClientInternals, 'clock' | 'warn' | 'onClosed'> & Partial<Pick<ClientInternals, 'session'>>
@@ -107,7 +108,6 @@ class CallbackLog {
   readonly #internals: Internals
   readonly #lines: FailureLog
   readonly #running = new Set<{ readonly site: CallbackSite; readonly since: number }>()
-  readonly #warned = new Set<string>()
   #cancelCheck: (() => void) | undefined
   #isClosed = false
 
@@ -127,9 +127,7 @@ class CallbackLog {
 
   /** For a mistake in a program. @param message one of a small set */
   warnOnce(message: string, fields: LogFields): void {
-    if (this.#warned.has(message)) return
-    this.#warned.add(message)
-    this.#internals.warn(message, fields)
+    warnOnce(this.#internals, message, fields)
   }
 
   notSubscribed({ what, path }: CallbackSite): void {

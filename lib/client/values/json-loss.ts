@@ -2,7 +2,7 @@
  * Finds what JSON has written as `{}` although it has content. Released programs store such values, so that only warns.
  * It calls no getter and no `toJSON` a second time, and so misses what those return.
  */
-import { isObservable } from '../streams/observable-check.js'
+import { isObservable } from '../../platform/returned-work.js'
 import { isPlainObject } from './frozen.js'
 import { type Warner, warnOnce } from './warn-once.js'
 

@@ -145,7 +145,7 @@ export class Bus<T> implements AsyncDisposable {
     try {
       this.#mesh.signal.throwIfAborted()
       checkName('subject', subject, this.path)
-      return this.#publisher.publish(subject, payloadOf(this.#codec, value, this.path), skipsOwn)
+      return this.#publisher.publish(subject, payloadOf(this.#codec, value, this.path, this.#internals), skipsOwn)
     } catch (error) {
       return Promise.reject(error)
     }
@@ -219,7 +219,8 @@ export class Bus<T> implements AsyncDisposable {
       checkOptions('request', options, limitChecks, 'BAD_ARGUMENTS')
       checkWait('request', options.signal, options.timeout)
     }
-    return this.#requests.request(service, key, payloadOf(this.#codec, request, this.path), options ?? {})
+    const payload = payloadOf(this.#codec, request, this.path, this.#internals)
+    return this.#requests.request(service, key, payload, options ?? {})
   }
 
   /**
