@@ -38,6 +38,7 @@ export function statusOf(parts: StatusParts, replaying: boolean, now: number): P
     unsyncedVoters: voterStates.unsynced,
     firstStartWait: serving ? undefined : candidacy.firstStartWait,
     listChangeWait: candidacy.listChangeWait,
+    silentLinks: roles.liveness.silentLinks(now),
     list: members.inForce,
     appliedList: members.applied,
     logged: last,

@@ -1,4 +1,4 @@
-import type { PeerId, SessionId } from '../model/ids.js'
+import type { LinkId, PeerId, SessionId } from '../model/ids.js'
 import type { DynamicConfig } from '../model/members/member-list.js'
 import type { RoleName } from '../model/messages/messages.js'
 import type { Zxid } from '../model/zxid.js'
@@ -48,6 +48,8 @@ export interface PeerStatus {
   readonly firstStartWait: FirstStartWait | undefined
   /** What blocks a changed static configuration. Undefined once it is in effect, or when no voter is missing. */
   readonly listChangeWait: ListChangeWait | undefined
+  /** The links on which an answer is overdue. The host tries whether a new connection does better (L20). */
+  readonly silentLinks: readonly LinkId[]
   /** The active configuration: the last in this peer's log, committed or not, or else the static one. */
   readonly list: DynamicConfig
   /** The last applied configuration, or else the static one, whose version is zero. */
@@ -137,12 +139,13 @@ export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
     a.appliedList === b.appliedList &&
     sameIds(a.damagedVoters, b.damagedVoters) &&
     sameIds(a.unsyncedVoters, b.unsyncedVoters) &&
+    sameIds(a.silentLinks, b.silentLinks) &&
     (a.firstStartWait === b.firstStartWait || keyOf(a.firstStartWait) === keyOf(b.firstStartWait)) &&
     (a.listChangeWait === b.listChangeWait || `${a.listChangeWait?.missing}` === `${b.listChangeWait?.missing}`)
   )
 }
 
-function sameIds(a: readonly PeerId[], b: readonly PeerId[]): boolean {
+function sameIds(a: readonly number[], b: readonly number[]): boolean {
   return a === b || `${a}` === `${b}`
 }
 

@@ -43,6 +43,8 @@ export const REDIAL_MS_MAX = 1000
 export const RELINK_MS = 2 * REDIAL_MS_MAX
 /** Without a logged list, the smaller id lets the other side dial first, because release 0.2 refuses its dial. */
 export const REVERSE_DIAL_MS = above(1500, REDIAL_MS_MAX)
+/** A silent link gets a second connection after this time, and is replaced after twice that. A failover is faster. */
+export const SECOND_DIAL_MS = above(750, 2 * USUAL_ELECTION_MS)
 /** A link that is not needed stays until the other side has dialled the voters that it has learnt of. */
 export const UNNEEDED_LINK_MS = above(2000, REDIAL_MS_MAX)
 /** A first election waits this long for further voters. Their links may need a late dial, and one more. */

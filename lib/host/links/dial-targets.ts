@@ -4,10 +4,11 @@
  * - With a fixed list, the larger id of each pair dials the listed address. No other address is dialled.
  * - Otherwise a needed member without a link is dialled at all its known addresses in parallel. One side waits a
  *   little, so that two dials seldom cross: the voter, or of two voters the smaller id.
+ * - A member whose link is silent is dialled too, whatever its id (L20).
  * - Other addresses are dialled only in a search. A voter dials all of them, and any other peer a few in each round.
  */
 import type { PeerId } from '../../model/ids.js'
-import { REVERSE_DIAL_MS } from '../../model/timing.js'
+import { REVERSE_DIAL_MS, SECOND_DIAL_MS } from '../../model/timing.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
@@ -19,7 +20,7 @@ import type { Search } from './search.js'
 export interface DialTarget {
   /** The member that is expected there. Undefined if any peer may answer. */
   readonly peer: PeerId | undefined
-  /** False while the member has a link. The target stays, and with it the back-off of its dialer. */
+  /** False while the member has a link that is not silent. The target stays, and with it the back-off of its dialer. */
   readonly wanted: boolean
   /** The minimum delay before an attempt. */
   readonly waitMs: number
@@ -55,13 +56,20 @@ export function spacingMs(peers: number): number {
 export function dialTargets(own: DiallingPeer, links: readonly Link[], search: Round): ReadonlyMap<string, DialTarget> {
   const { options, known, needed } = own
   const { id, config } = options
-  const linked = new Set(links.map(({ peer }) => peer))
+  const working = links.filter(({ isSilent }) => !isSilent)
+  const linked = new Set(working.map(({ peer }) => peer))
+  const silent = new Set(links.filter(({ isSilent }) => isSilent).map(({ peer }) => peer))
   if (known.isFixed) {
-    const smaller = config.members.filter(member => member.id < id)
-    return new Map(smaller.map(({ id: peer, address }) => [address, { peer, wanted: !linked.has(peer), waitMs: 0 }]))
+    const dialled = config.members.filter(member => member.id < id || silent.has(member.id))
+    const target = (peer: PeerId) => ({
+      peer,
+      wanted: !linked.has(peer),
+      waitMs: silent.has(peer) ? SECOND_DIAL_MS : 0,
+    })
+    return new Map(dialled.map(member => [member.address, target(member.id)]))
   }
   const targets = new Map<string, DialTarget>()
-  const taken = new Set([known.own.address, ...links.map(({ address }) => address)])
+  const taken = new Set([known.own.address, ...working.map(({ address }) => address)])
   const reported = links.flatMap(({ view }) => view?.moved ?? [])
   const elsewhere = givenElsewhere(own)
   const dialled = needed.all ? undefined : new Set([...needed.voters, ...elsewhere])
@@ -72,7 +80,7 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
     const addresses = candidates.filter(
       (each, at) => candidates.indexOf(each) === at && (taken.has(each) || canDial(options, each)),
     )
-    const waitMs = waitMsFor(peer, own)
+    const waitMs = silent.has(peer) ? SECOND_DIAL_MS : waitMsFor(peer, own)
     for (const address of addresses.slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)
       if (!targets.get(address)?.wanted) targets.set(address, { peer, wanted, waitMs })

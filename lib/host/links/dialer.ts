@@ -86,6 +86,8 @@ export class Dialer {
 
   /** @param firstResets the first link resets the back-off, however short its life was */
   linkEnded(livedMs: number, firstResets: boolean): void {
+    // A second dial beside a silent link waits longer than the next one has to.
+    this.stop()
     this.#redial.ended(firstResets && !this.#hadLink ? LIVED_MS : livedMs)
     this.#hadLink = true
   }

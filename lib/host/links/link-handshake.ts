@@ -55,6 +55,8 @@ export interface HandshakeResult {
 export interface Dialled {
   /** Undefined if any peer may answer. */
   readonly expected: PeerId | undefined
+  /** That peer has a link. Without the views, the hello alone would replace it, even after this side has given up. */
+  readonly isSecond?: boolean
 }
 
 /** Takes over a started connection, including its deadline and closing it. `frame` is valid during the call only. */
@@ -117,8 +119,8 @@ export class LinkHandshake {
     })
     const { dialled, views, options } = this.#dependencies
     if (dialled === undefined || this.#over) return
-    const { expected = options.id } = dialled
-    this.#requestedViews = views.required || expected >= options.id
+    const { expected = options.id, isSecond = false } = dialled
+    this.#requestedViews = views.required || expected >= options.id || isSecond
     this.#connection.send([encodeHello(this.#helloTo(expected, this.#requestedViews))])
   }
 

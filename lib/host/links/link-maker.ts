@@ -1,6 +1,7 @@
 /**
  * Listens, dials, and decides which handshakes may become links.
  * - A new connection of the same incarnation replaces the old link, because the other side has seen the old one fail.
+ * - A peer replaces a silent link only if the other side answers on new connections, and that link stays silent (L20).
  * - Another incarnation is refused while the old link is open (DUPLICATE_PEER).
  * - If two dials cross, both sides keep the same one: the first that is accepted, or else that of the larger id.
  * - At most NON_MEMBERS_MAX non-members are accepted.
@@ -10,6 +11,7 @@ import type { ErrorCode } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { RateLimit } from '../../model/rate-limit.js'
+import { CONNECT_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
@@ -40,6 +42,7 @@ export interface LinkMakerDependencies {
   >
   readonly incarnation: string
   readonly logger: Logger
+  readonly awakeMs?: UnidentifiedPeersDependencies['awakeMs']
   readonly known: KnownMembers
   readonly needed: NeededLinks
   readonly views: MembershipViews
@@ -69,6 +72,7 @@ export class LinkMaker {
     this.#unidentified = new UnidentifiedPeers({
       clock: options.clock,
       logger,
+      awakeMs: dependencies.awakeMs,
       awaited: () =>
         neighbours.state
           .filter(({ peer, connected }) => peer > options.id && !connected)
@@ -79,7 +83,10 @@ export class LinkMaker {
     this.#search = new Search({ ...options, logger, delayMs, roundBegan: dependencies.review })
     this.#dialers = new Dialers({
       ...options,
-      connected: (connection, expected, done) => this.#startHandshake(connection, { expected }, done),
+      connected: (connection, expected, done) => {
+        const isSecond = expected !== undefined && neighbours.linkTo(expected) !== undefined
+        this.#startHandshake(connection, { expected, isSecond }, done)
+      },
       // A peer that is down is routine. Failed authentication needs an operator.
       failed: (address, expected, error, distrusted) => {
         if (expected !== undefined) return neighbours.recordError(expected, error, distrusted ? 'warn' : 'debug')
@@ -136,8 +143,9 @@ export class LinkMaker {
       tunnels: () => this.tunnels,
       proceeds: peer => {
         linkAtHello = neighbours.linkTo(peer)
-        if (dialled === undefined) return true
-        if (linkAtHello !== undefined || this.#offers.has(peer)) return false
+        // A link that this peer does not read seems silent. A new one would do no better, and would end a role.
+        if (dialled === undefined) return !linkAtHello?.isPaused || known.status.role === 'looking'
+        if (linkAtHello?.yieldsToAnswer(options.clock.now()) === false || this.#offers.has(peer)) return false
         this.#offers.set(peer, handshake)
         return true
       },
@@ -190,7 +198,7 @@ export class LinkMaker {
     if (link !== undefined && link.incarnation !== hello.incarnation) {
       return { code: 'DUPLICATE_PEER', message: `another peer ${peer}, with other data, is connected to peer ${id}` }
     }
-    // A dialer sends its membership view only while it has no link. So only a link from before its hello is dead.
+    // A dialer sends its membership view only while it has no working link. So only a link from before its hello is dead.
     const isCrossed = (link !== undefined && link !== linkAtHello) || (isUpward && this.#offers.has(peer))
     return view !== undefined && isCrossed ? REDUNDANT : undefined
   }
@@ -199,6 +207,8 @@ export class LinkMaker {
 interface UnidentifiedPeersDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly logger: Logger
+  /** The time since this process last stalled. */
+  readonly awakeMs?: (() => number) | undefined
   /** The members that are expected to dial this peer and have no link, with their hosts. */
   readonly awaited: () => Iterable<{ readonly peer: PeerId; readonly host: string | undefined }>
   readonly recordError: (peer: PeerId, error: LastError, level: 'warn' | 'debug') => void
@@ -224,12 +234,15 @@ export class UnidentifiedPeers {
 
   /** @param names the names that the connection claims or has proven */
   refused(remote: string, names: readonly string[], failure: LinkError): void {
-    const { clock, logger, awaited, recordError } = this.#dependencies
+    const { clock, logger, awaited, recordError, awakeMs } = this.#dependencies
     const error = lastErrorOf(failure)
     const now = clock.now()
     const suspects = [...awaited()].filter(({ host }) => host !== undefined && names.includes(host))
     for (const { peer } of suspects) recordError(peer, error, this.#warnings.admit(now, peer) > 0 ? 'warn' : 'debug')
     if (suspects.length > 0) return
+    // The other members dial a stalled peer, and give up.
+    if (!isMisconfigured(error.health) && (awakeMs?.() ?? CONNECT_MS) < CONNECT_MS)
+      return logger.debug('a connection was refused', { remote, why: error.text })
     const level = failure.code !== this.#lastRefused && this.#warnings.admit(now, failure.code) > 0 ? 'warn' : 'debug'
     this.#lastRefused = failure.code
     // A connection that only closes or stays silent, such as a port scan, says nothing about a member.

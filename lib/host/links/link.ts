@@ -9,6 +9,7 @@
 import { encodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import { SECOND_DIAL_MS } from '../../model/timing.js'
 import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.js'
 import type { MembershipView } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
@@ -53,6 +54,8 @@ export class Link {
   hasNotified = false
   /** When this side last resent its election notification. */
   repeatedAt = Number.NEGATIVE_INFINITY
+  /** Set while the core misses an answer. `answeredAt` is when the other side first answered on a new connection. */
+  #silence: { answeredAt?: number } | undefined
   readonly #connection: Connection
   readonly #protocol: number
   readonly #queueBytesMax: number
@@ -91,6 +94,24 @@ export class Link {
 
   get open(): boolean {
     return this.#open
+  }
+
+  get isSilent(): boolean {
+    return this.#silence !== undefined
+  }
+
+  set isSilent(isSilent: boolean) {
+    this.#silence = isSilent ? (this.#silence ?? {}) : undefined
+  }
+
+  /**
+   * The other side has answered on a new connection. Returns true if that one is to replace this link.
+   * The first answer is not enough: a process that resumes from a pause may send it just before it answers here.
+   */
+  yieldsToAnswer(now: number): boolean {
+    if (this.#silence === undefined) return false
+    this.#silence.answeredAt ??= now
+    return now - this.#silence.answeredAt >= SECOND_DIAL_MS / 2
   }
 
   /**
@@ -151,6 +172,10 @@ export class Link {
     const waiting = this.#drained
     this.#drained = []
     for (const resolve of waiting) resolve()
+  }
+
+  get isPaused(): boolean {
+    return this.#pauses.size > 0
   }
 
   pause(reason: PauseReason): void {

@@ -7,6 +7,7 @@
  * - Snapshot chunks go to the store, never to the core.
  */
 import { probeIntervalMs } from '../../core/liveness/failure-detector.js'
+import type { PeerStatus } from '../../core/peer-status.js'
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
@@ -39,6 +40,7 @@ export interface LinksDependencies extends KnownMembersDependencies {
   readonly options: LinkMakerDependencies['options'] & Pick<ResolvedPeerOptions, 'linkQueueBytesMax'>
   /** For the hello. It differs in each copy of a data directory. */
   readonly incarnation: string
+  readonly awakeMs?: LinkMakerDependencies['awakeMs']
   readonly linked: (peer: PeerId, link: LinkId, protocol: number) => void
   readonly unlinked: (peer: PeerId, link: LinkId) => void
   readonly message: (link: LinkId, message: PeerMessage) => void
@@ -121,9 +123,11 @@ export class Links {
     this.#review()
   }
 
-  /** Applies the core's status, which has the member lists in its log. */
-  follow(status: ListStatus): void {
-    if (this.known.follow(status)) this.#review()
+  /** Applies the core's status, which has the member lists in its log, and the links on which it misses an answer. */
+  follow(status: ListStatus & Pick<PeerStatus, 'silentLinks'>): void {
+    const changed = this.all.filter(({ id, isSilent }) => isSilent !== status.silentLinks.includes(id))
+    for (const link of changed) link.isSilent = !link.isSilent
+    if (this.known.follow(status) || changed.length > 0) this.#review()
   }
 
   /** `answer` gets each incoming connection that begins with a join request. */
@@ -224,6 +228,7 @@ export class Links {
   #establish(connection: Connection, { hello, protocol, view, sent }: HandshakeResult): ConnectionHandlers {
     const { clock, linkQueueBytesMax: queueBytesMax } = this.#dependencies.options
     const old = this.neighbours.linkTo(hello.peer)
+    if (old?.isSilent) this.#dependencies.logger.info('a new connection replaces a silent one', { to: old.peer })
     if (old !== undefined) {
       this.#end(old, down('replaced by a newer connection'), 'destroy')
       this.neighbours.replaced(hello.peer, clock.now())

@@ -45,6 +45,8 @@ export class VirtualNetwork {
   /** The live ends, with the direction of their bytes. */
   readonly #wires = new Map<Wire, { readonly from: PeerId; readonly to: PeerId }>()
   readonly #authenticated = new WeakSet<Wire>()
+  /** The ends whose bytes never arrive. */
+  readonly #silenced = new WeakSet<Wire>()
   readonly #blocked = new Set<string>()
   readonly #rejected = new Set<string>()
   readonly #throttles = new Map<string, Throttle>()
@@ -69,6 +71,7 @@ export class VirtualNetwork {
       },
       restMs: wire => throttle(wire)?.everyMs ?? delayMs(),
       blocked: wire => {
+        if (this.#silenced.has(wire)) return true
         if (this.#blocked.size === 0) return false
         const direction = directionOf(wire)
         return direction !== undefined && this.#blocked.has(key(direction.from, direction.to))
@@ -123,6 +126,12 @@ export class VirtualNetwork {
       // A closed end may still have bytes in flight.
       else if (direction.from === to && direction.to === from) wire.other.unblocked()
     }
+  }
+
+  /** Blocks one direction of the present connections for good, as a firewall that forgets them. New ones work. */
+  silence(from: PeerId, to: PeerId): void {
+    for (const [wire, direction] of this.#wires)
+      if (direction.from === from && direction.to === to) this.#silenced.add(wire)
   }
 
   /** Whether both directions between two peers are open. */

@@ -1,12 +1,14 @@
 /** Mutants of the failure detector. They cost elections, and break no promise of safety. */
 
 import { FailureDetector } from '../../../lib/core/liveness/failure-detector.js'
+import { Liveness } from '../../../lib/core/liveness/liveness.js'
 import { ProbeTimeout } from '../../../lib/core/liveness/probe-timeout.js'
 import { InFlightBytes } from '../../../lib/core/pipeline/in-flight-bytes.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Link } from '../../../lib/host/links/link.js'
+import { Links } from '../../../lib/host/links/links.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
 import type { Bug } from '../scripted/played.js'
 
 function together(...undos: readonly (() => void)[]): () => void {
@@ -104,6 +106,41 @@ export const noLengthening: Bug = {
       replaceMethod(ProbeTimeout.prototype, 'deposed', () => () => {}),
       returnsTeachNothing.apply(),
     ),
+}
+
+export const noSecondDial: Bug = {
+  name: 'a silent link stays until syncLimitTicks',
+  rows: ['L20', 'L11'],
+  apply: () => replaceMethod(Liveness.prototype, 'silentLinks', () => () => []),
+}
+
+/** @param role keeps its silent links */
+export const keepsSilentLinks = (role: 'looking' | 'following' | 'leading'): Bug => ({
+  name: `a peer that is ${role} keeps a silent link`,
+  rows: ['L20', 'L11'],
+  apply: () =>
+    replaceMethod(Links.prototype, 'follow', follow => {
+      return function (this: Links, status) {
+        follow.call(this, status.role === role ? { ...status, silentLinks: [] } : status)
+      }
+    }),
+})
+
+export const firstAnswerReplaces: Bug = {
+  name: 'the first answer on a new connection replaces a silent link',
+  rows: ['L20'],
+  apply: () =>
+    replaceMethod(Link.prototype, 'yieldsToAnswer', () => {
+      return function (this: Link) {
+        return this.isSilent
+      }
+    }),
+}
+
+export const unreadLinkIsReplaced: Bug = {
+  name: 'a peer that does not read a link accepts its replacement',
+  rows: ['L20'],
+  apply: () => replaceGetter(Link.prototype, 'isPaused', () => () => false),
 }
 
 /** How long after its start a peer suspects at random. A run must come to rest in the end. */

@@ -1,6 +1,6 @@
 /** Two statuses of a core that differ in every field. */
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 
 const [one, two] = [1 as PeerId, 2 as PeerId]
@@ -22,6 +22,7 @@ export const lookingStatus: PeerStatus = {
   unsyncedVoters: [],
   firstStartWait: undefined,
   listChangeWait: undefined,
+  silentLinks: [],
   list: { version: ZERO, members: [] },
   appliedList: { version: ZERO, members: [] },
   logged: ZERO,
@@ -48,6 +49,7 @@ export const otherStatus: PeerStatus = {
   unsyncedVoters: [two],
   firstStartWait: { unheard: [two], holding: [], origins: [] },
   listChangeWait: { former: [one, two], missing: [two], possible: true },
+  silentLinks: [1 as LinkId],
   list: { version: zxid(1, 1), members: [] },
   appliedList: { version: zxid(1, 1), members: [] },
   logged: zxid(1, 1),

@@ -326,7 +326,7 @@ describe('links', () => {
       await until('linked', () => one.reported.length === 1)
       expect(one.links.neighbours.state[0]).to.include({ connected: true, protocolHighest: 4 })
       const { status } = one.links.known
-      one.links.follow({ ...status, appliedList: { ...status.list, version: zxid(1, 1) } })
+      one.links.follow({ ...status, silentLinks: [], appliedList: { ...status.list, version: zxid(1, 1) } })
       const again = await rawPeer(2, 2, 'memory://1', 4)
       await until('both are refused', () => linked.closed && again.closed)
       for (const { frames } of [linked, again])

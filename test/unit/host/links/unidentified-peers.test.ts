@@ -7,6 +7,7 @@ import { VirtualClock } from '../../../support/virtual-clock.js'
 describe('refused strangers', () => {
   const clock = new VirtualClock()
   const reported: string[] = []
+  let awakeMs = Number.POSITIVE_INFINITY
   const unidentified = new UnidentifiedPeers({
     clock,
     logger: {
@@ -14,6 +15,7 @@ describe('refused strangers', () => {
       warn: (message, { why } = {}) => reported.push(`warn ${message} ${why}`),
       debug: (message, { why } = {}) => reported.push(`debug ${message} ${why}`),
     },
+    awakeMs: () => awakeMs,
     awaited: () => [
       { peer: 2 as PeerId, host: 'two' },
       { peer: 3 as PeerId, host: 'three' },
@@ -44,5 +46,17 @@ describe('refused strangers', () => {
     for (const code of ['ENSEMBLE_MISMATCH', 'DUPLICATE_PEER', 'ENSEMBLE_MISMATCH', 'DUPLICATE_PEER'] as const)
       unidentified.refused('10.0.0.9', [], { code, message: 'no' })
     expect(reported.map(line => line.split(' ')[0])).to.deep.equal(['warn', 'warn', 'debug', 'debug'])
+  })
+
+  it('that only close get no warning right after a stall of this peer', () => {
+    clock.advanceSync(60_000)
+    reported.length = 0
+    const closed = { code: 'TRANSPORT_FAILED', message: 'closed' } as const
+    awakeMs = 100
+    unidentified.refused('10.0.0.9', [], closed)
+    unidentified.refused('10.0.0.9', [], { code: 'ENSEMBLE_MISMATCH', message: 'no' })
+    awakeMs = 5000
+    unidentified.refused('10.0.0.9', [], closed)
+    expect(reported.map(line => line.split(' ')[0])).to.deep.equal(['debug', 'warn', 'warn'])
   })
 })
