@@ -14,7 +14,7 @@ import { processOf } from '../../core/session/session-password.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { type Member, voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
+import { compareLists, type DynamicConfig, type MemberChange } from '../../model/members/member-list.js'
 import {
   CHANGE_GAP_MS,
   DRAIN_SHARE,
@@ -184,10 +184,10 @@ export class GracefulStop {
    * logged yet, the member sets `leaving` in its entry. Without autopilot it removes itself.
    */
   async #removal(limitMsMax: number): Promise<void> {
-    const { id, clock, autopilot } = this.#options
     const host = this.#host
     let cause: unknown
-    for (let hasServed = false; ; await nextChange(host, clock, Math.min(RETRY_MS, this.#leftMs()))) {
+    let request: Promise<unknown> | undefined
+    for (let hasServed = false; ; await nextChange(host, this.#options.clock, Math.min(RETRY_MS, this.#leftMs()))) {
       const { appliedList: list, serving } = host.core.status
       // Until this peer serves, its list may predate its own admission.
       hasServed ||= serving
@@ -196,17 +196,30 @@ export class GracefulStop {
       if (refusal !== undefined) throw refusal
       if (this.#state === 'leaving' && this.#isChangeInProgress()) this.#postpone(limitMsMax)
       if (this.#leftMs() === 0) throw this.#timedOut(cause)
-      const own = list.members.find(member => member.id === id)
-      if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
-      if (host.departure?.isHeard && !sameZxid(list.version, ZERO)) continue
-      const change = autopilot === undefined ? { leave: [id] } : { join: [{ ...own, leaving: true }] }
-      try {
-        await submitChange(host, this.#options, { ...change, version: list.version }, { timeout: this.#leftMs() })
-      } catch (error) {
-        // Retry: other members, including the leader, may be leaving at the same time.
-        if (this.#leftMs() > 0) cause = error
-      }
+      const change = serving && request === undefined ? this.#ownChange(list) : undefined
+      if (change === undefined) continue
+      // The loop does not wait for it: another change may remove this member, which then never gets a leader again.
+      request = submitChange(host, this.#options, change, { timeout: this.#leftMs() })
+        .catch(error => {
+          // Retry: other members, including the leader, may be leaving at the same time.
+          if (this.#leftMs() > 0) cause = error
+        })
+        .finally(() => (request = undefined))
     }
+  }
+
+  /** The change that this serving member has to ask for, if any. */
+  #ownChange(list: DynamicConfig): MemberChange | undefined {
+    const { id, autopilot } = this.#options
+    const { core, departure, links } = this.#host
+    const [own, { version }] = [list.members.find(member => member.id === id), list]
+    if (own === undefined || list.former !== undefined) return undefined
+    if (autopilot === undefined) return { leave: [id], version }
+    if (own.leaving || (departure?.isHeard && !sameZxid(version, ZERO))) return undefined
+    // A leader's notice goes with its link, a moment before the core stops serving.
+    const { leader } = core.status
+    if (leader !== id && links.neighbours.linkTo(leader!) === undefined) return undefined
+    return { join: [{ ...own, leaving: true }], version }
   }
 
   #isChangeInProgress(): boolean {

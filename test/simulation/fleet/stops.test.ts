@@ -224,6 +224,41 @@ describe('a fleet whose members stop', function () {
     await fleet.expectData()
   })
 
+  it("asks for nothing and ends soon if its leader's link closes while the leader removes it", async () => {
+    const fleet = await Stopping.of([1, 2, 3], () => ({ dataDir: ':memory:' }))
+    const [{ id, opened, host, process }, { network }] = [fleet.machine(fleet.follower), fleet.world]
+    const { channel, push } = host!
+    let requests = 0
+    host!.channel = options => {
+      requests += 1
+      return channel.call(host, options)
+    }
+    const leaving = opened!.leave()
+    await fleet.pass(10)
+    network.block(id, fleet.leader.id)
+    // A core that has had many batches in one turn of the event loop gets its next input in the next turn.
+    host!.push = input => void process!.clock.afterLoop(() => push.call(host, input))
+    host!.links.disconnect(host!.links.neighbours.linkTo(fleet.leader.opened!.id)!.id, 'it is closed')
+    host!.push = push
+    host!.publish()
+    const since = fleet.time.now()
+    await fleet.settled(leaving)
+    expect(fleet.time.now() - since).to.be.below(1000)
+    expect([requests, fleet.voters.includes(id)]).to.deep.equal([0, false])
+  })
+
+  it('gives up its own request when another change has removed it', async () => {
+    const fleet = await Stopping.of([1, 2, 3], () => ({ autopilot: undefined, dataDir: ':memory:' }))
+    const { id, opened, process } = fleet.machine(fleet.follower)
+    fleet.world.network.block(id, fleet.leader.id)
+    const [since, leaving] = [fleet.time.now(), opened!.leave()]
+    await fleet.pass(10)
+    await fleet.settled(fleet.leader.opened!.reconfigure({ leave: [opened!.id] }))
+    await fleet.settled(leaving)
+    expect(fleet.time.now() - since).to.be.below(1000)
+    expect(process!.timers).to.equal(0)
+  })
+
   it('publishes the stay that a member has after a restart', async () => {
     const fleet = await Stopping.of([1, 2, 3])
     const machine = fleet.machine(fleet.follower)
