@@ -99,7 +99,7 @@ export class PrepareStage {
   }
 
   noteClock(now: Now): void {
-    this.#clock.trusted(now)
+    this.#clock.note(now)
   }
 
   /** Why this request gets no zxid. */

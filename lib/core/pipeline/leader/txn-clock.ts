@@ -29,14 +29,14 @@ export class TxnClock {
   }
 
   next(now: Now): number {
-    this.#last = Math.max(this.#last, this.trusted(now))
+    this.note(now)
+    this.#last = Math.max(this.#last, this.#expectedAt(now))
     return this.#last
   }
 
-  /** Notices a jump between txns too, so that its warning and its wait do not begin with the next write. */
-  trusted(now: Now): number {
-    const expected = Math.floor(this.#anchor.wall + now.monotonic - this.#anchor.monotonic)
-    const ahead = now.wall - expected
+  /** Records the wall clock. It runs between txns too, so that a jump's warning and wait do not begin with a write. */
+  note(now: Now): void {
+    const ahead = now.wall - this.#expectedAt(now)
     if (ahead > AHEAD_MS && now.correctionMs === undefined) {
       if (this.#aheadSince === undefined) {
         this.#aheadSince = now.monotonic
@@ -46,11 +46,15 @@ export class TxnClock {
             `${TRUSTED_AFTER_MS} ms. If the clock is wrong, entries of shared maps then expire early`,
         )
       }
-      if (now.monotonic - this.#aheadSince < TRUSTED_AFTER_MS) return expected
+      if (now.monotonic - this.#aheadSince < TRUSTED_AFTER_MS) return
       this.#report('info', `the wall clock is still ${ahead} ms ahead; transaction times use it from here on`)
     }
     this.#aheadSince = undefined
     this.#anchor = now
-    return now.wall
+  }
+
+  /** The last trusted time, advanced by the monotonic clock. */
+  #expectedAt({ monotonic }: Now): number {
+    return this.#anchor.wall + Math.floor(monotonic - this.#anchor.monotonic)
   }
 }
