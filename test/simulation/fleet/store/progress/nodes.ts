@@ -279,6 +279,25 @@ export const nodeStories: readonly ProgressStory[] = [
     },
   },
   {
+    name: "P17: when the leader's node cannot send, an observer on each node is no majority for its claim",
+    setting,
+    mutants: [
+      { file: TIE_BREAKER, from: 'Math.floor(observers.length / 2) + 1', to: 'Math.ceil(observers.length / 2)' },
+    ],
+    async play(fleet) {
+      const instances = await startOn(fleet, 'abab')
+      const on = (node: string) => instances.filter(each => fleet.nodeOf(each) === node)
+      await fleet.until(ROW, votesOn(fleet, 'ab'))
+      // The follower's claim is slow, so a claim of the leader would win.
+      fleet.failStore(() => ({ effectMs: 200, answerMs: 200 }), instances[1])
+      fleet.trouble('node a cannot send to node b')
+      for (const from of on('a'))
+        for (const to of on('b')) fleet.ensemble.network.block(from.machine.addressNumber, to.machine.addressNumber)
+      await keepWriting(fleet, [instances[1]!])
+      await makesProgress(fleet, ROW, { instances: on('b'), isDurable: true })
+    },
+  },
+  {
     name: 'P17: the option voters of any instance wins, and a fleet that then waits for a node names it',
     setting,
     mutants: [{ file: 'lib/fleet/store/replacement.ts', from: 'nodes.length > 0', to: 'false' }],
