@@ -91,6 +91,42 @@ function recurringBlocks({ crossed, seeds, noiseMs }: Size): void {
     })
   })
 
+  describe('L10: after two leaders have paused for 3 s', () => {
+    async function afterPauses(): Promise<Outage> {
+      const outage = await Outage.begin({ ...THREE, writePauseMs: 100 })
+      for (const _ of [1, 2]) {
+        const resume = frozen(outage, outage.leader)
+        await outage.script.pass(3000)
+        resume()
+        await outage.caughtUp(1000)
+      }
+      return outage
+    }
+
+    // The figures of docs/operating/performance.md.
+    for (const [calmMs, ms] of [
+      [0, 4600],
+      [60_000, 1400],
+      [120_000, 500],
+    ] as const)
+      it(`a failover ${calmMs} ms later takes about ${ms} ms`, async () => {
+        const outage = await afterPauses()
+        await outage.script.pass(calmMs)
+        const { leader } = outage
+        frozen(outage, leader)
+        const tookMs = await outage.msUntilWrites(leader)
+        outage.script.demand('L10', `it takes ${tookMs} ms`, Math.abs(tookMs - ms) <= 200)
+      })
+
+    it('a leader that crashes is replaced at once', async () => {
+      const outage = await afterPauses()
+      const { leader } = outage
+      leader.crash(false)
+      const tookMs = await outage.msUntilWrites(leader)
+      outage.script.demand('L10', `it takes ${tookMs} ms`, tookMs <= 500)
+    })
+  })
+
   describe('health() names repeated elections', () => {
     const reporters = ({ script }: Outage) =>
       script.peers.filter(({ opened }) => opened!.health().causes.some(({ code }) => code === 'repeated-elections'))
