@@ -80,7 +80,7 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
     const addresses = candidates.filter(
       (each, at) => candidates.indexOf(each) === at && (taken.has(each) || canDial(options, each)),
     )
-    const waitMs = silent.has(peer) ? SECOND_DIAL_MS : waitMsFor(peer, own)
+    const waitMs = silent.has(peer) ? secondWaitMs(peer, known) : waitMsFor(peer, own)
     for (const address of addresses.slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)
       if (!targets.get(address)?.wanted) targets.set(address, { peer, wanted, waitMs })
@@ -105,6 +105,11 @@ function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPee
   if (!needed.all) return 0
   if (known.voters.has(peer)) return peer > id ? SMALLER_WAITS_MS : 0
   return seldomWaitMs(known, known.entries.size)
+}
+
+/** All observers may seem silent to an overloaded leader. One that misses its leader dials sooner itself. */
+function secondWaitMs(peer: PeerId, { voters, entries }: KnownMembers): number {
+  return SECOND_DIAL_MS + (voters.has(peer) ? 0 : spacingMs(entries.size))
 }
 
 /** Before a dial from a voter to an observer, or in a search. An ordinary election needs neither. */

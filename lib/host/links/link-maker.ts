@@ -198,7 +198,7 @@ export class LinkMaker {
     if (link !== undefined && link.incarnation !== hello.incarnation) {
       return { code: 'DUPLICATE_PEER', message: `another peer ${peer}, with other data, is connected to peer ${id}` }
     }
-    // A dialer sends its membership view only while it has no working link. So only a link from before its hello is dead.
+    // A dialer sends its view only while it has no working link. So only a link from before its hello is dead.
     const isCrossed = (link !== undefined && link !== linkAtHello) || (isUpward && this.#offers.has(peer))
     return view !== undefined && isCrossed ? REDUNDANT : undefined
   }

@@ -207,6 +207,20 @@ export function silentConnection(size: Size): void {
       }
   })
 
+  it('L20: the leader of a large fleet dials a silent observer later', async () => {
+    const outage = await Outage.begin({ seed: 1, ...IDLE, observers: 17, peer: LISTS['a logged list'] })
+    const { script, leader } = outage
+    const observer = outage.observers[0]!
+    await script.pass(4000)
+    silence(outage, leader, [observer], 'in')
+    // The commits of this writer keep the observer from suspecting its leader.
+    outage.beside(observer)[0]!.keepWriting(() => 500)
+    await script.until('the leader misses an answer', () => leader.host!.core.status.silentLinks.length > 0)
+    await script.pass(2500)
+    script.equal('L20', 'the members that have left their leader', [...outage.left], [])
+    await script.soon('L20', 'it is back', () => outage.left.size > 0 && observer.opened!.status.serving, 1000)
+  })
+
   it('L20: a second dial that waits does not delay the first one after the link has closed', async () => {
     const outage = await Outage.begin({ seed: 1, ...THREE })
     const { script, leader } = outage
