@@ -12,7 +12,8 @@ import { pageOf, type Report } from './report/page.js'
 import { peersAhead, tableOf } from './report/table.js'
 import { Watchdog } from './watchdog.js'
 
-export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp' | 'withStart'> {
+export interface ComparisonOptions
+  extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp' | 'withStart' | 'embedded'> {
   /** The folder for `report.json` and `report.html`. */
   readonly out: string
 }
@@ -66,7 +67,7 @@ export async function compare(
       }
       if (contest === undefined) {
         say('starting the servers')
-        contest = await Contest.open({ ...contestOptions, withStart: true })
+        contest = await Contest.open({ ...contestOptions, withStart: true, embedded: 'beside' })
         await ask('warm-up', contest, () => warmUp(contest!))
       }
       await ask(question.name, contest, () => question.ask(contest!))

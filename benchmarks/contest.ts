@@ -49,6 +49,11 @@ export interface ContestOptions {
   readonly alone?: boolean
   /** The contestant `start` takes part. */
   readonly withStart?: boolean
+  /**
+   * The contestant `embedded` takes part. V8's flag holds for a whole process, so `beside` the servers it has its own
+   * ensemble. With `instead`, the ensemble `vivarium` has no flag, and stands for both.
+   */
+  readonly embedded?: 'beside' | 'instead' | undefined
   /** Called with the name of each measurement. */
   readonly progress: (text: string) => void
   readonly elections: Elections
@@ -84,10 +89,11 @@ export class Contest {
   readonly vivarium: VivariumEnsemble
   /** The ensembles of all programs. */
   readonly ensembles: ReadonlyMap<Contestant, Ensemble>
-  /** The contestants that are loaded from inside: `embedded`, and `start` if it takes part. */
+  /** The contestants that are loaded from inside: `embedded` and `start`, if they take part. */
   readonly applications: ReadonlyMap<Contestant, Applications>
   /** Each ensemble that runs, once. */
   readonly running: ReadonlyMap<Contestant, Ensemble | Applications>
+  readonly #embedded: VivariumEnsemble | undefined
   #generator: ChildProcess | undefined
 
   private constructor(
@@ -95,15 +101,20 @@ export class Contest {
     directory: string,
     vivarium: VivariumEnsemble,
     others: readonly (readonly [Contestant, Ensemble])[],
+    embedded: VivariumEnsemble | undefined,
     start: Applications | undefined,
   ) {
     this.options = options
     this.directory = directory
     this.vivarium = vivarium
     this.ensembles = new Map([['vivarium', vivarium], ...others])
-    const started = start === undefined ? [] : [['start', start] as const]
-    this.applications = new Map<Contestant, Applications>([['embedded', vivarium], ...started])
-    this.running = new Map<Contestant, Ensemble | Applications>([...this.ensembles, ...started])
+    this.#embedded = embedded
+    const applications = new Map<Contestant, Applications>()
+    if (embedded !== undefined) applications.set('embedded', embedded)
+    if (start !== undefined) applications.set('start', start)
+    this.applications = applications
+    const further = [...applications].filter(([, members]) => members !== vivarium)
+    this.running = new Map<Contestant, Ensemble | Applications>([...this.ensembles, ...further])
   }
 
   static async open(
@@ -116,11 +127,13 @@ export class Contest {
       await mkdir(join(directory, name))
       return join(directory, name)
     }
-    const { alone, withStart, peer = {}, lineUp } = options
-    const [vivarium, ZooKeeper, etcd, start] = await Promise.all([
-      startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium') }),
+    const { alone, withStart, embedded, peer = {}, lineUp } = options
+    const isServer = embedded !== 'instead'
+    const [vivarium, ZooKeeper, etcd, beside, start] = await Promise.all([
+      startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium'), isServer }),
       alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
       alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
+      embedded === 'beside' ? startVivarium(await folder('embedded'), shape, { options: peer }) : undefined,
       withStart ? startApplications(await folder('start')) : undefined,
     ])
     const others: [Contestant, Ensemble][] = []
@@ -128,7 +141,7 @@ export class Contest {
       if (typeof started === 'string') lineUp?.absent.add(`${who} is ${started}`)
       else if (started !== undefined) others.push([who as Contestant, started])
     }
-    const contest = new Contest(options, directory, vivarium, others, start)
+    const contest = new Contest(options, directory, vivarium, others, isServer ? beside : vivarium, start)
     for (const { program } of contest.ensembles.values()) lineUp?.programs.add(program)
     return contest
   }
@@ -136,8 +149,13 @@ export class Contest {
   /** Runs `work` on new ensembles, which end with it. For another shape, or for data that would burden the others. */
   async apart<T>(shape: Shape, work: (contest: Contest) => Promise<T>): Promise<T> {
     this.options.progress(`starting ensembles of ${shape.voters} voters and ${shape.observers} observers`)
-    await using contest = await Contest.open({ ...this.options, withStart: false }, shape)
+    await using contest = await Contest.open({ ...this.options, withStart: false, embedded: undefined }, shape)
     return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
+  }
+
+  get embedded(): VivariumEnsemble {
+    if (this.#embedded === undefined) throw new Error('this contest was opened without the option embedded')
+    return this.#embedded
   }
 
   /** The ensembles that speak ZooKeeper's protocol. */

@@ -10,14 +10,16 @@ interface Member {
 }
 
 const config = JSON.parse(process.argv[2]!) as MemberConfig
-const { id, dataDir, peers, voters, clientPort, options, watchesLoop, callsStart } = config
+const { id, dataDir, peers, voters, clientPort, options, watchesLoop, callsStart, isServer } = config
 // The callback swallows the error of a send after the harness has exited.
 const send = (message: MemberStatus | Answer) => process.connected && process.send!(message, () => {})
 
 // Loading the jobs later would be a block of its own.
 const jobs = watchesLoop ? await import('../load/embedded/embedded.js') : undefined
+const command = isServer ? await import('../../lib/cli/commands/ops/heap-growth.js') : undefined
 const own = peers[id - 1]!
 const { peer, close } = await (callsStart ? started() : opened())
+command?.raiseHeapGrowth()
 peer.status$.subscribe(({ role, serving, epoch }) => send({ kind: 'status', role, serving, epoch }))
 // After the first subscription, which loads RxJS.
 void jobs?.runInMember(peer, { kind: 'watch loop' })

@@ -6,7 +6,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { extname, join } from 'node:path'
+import { basename, dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../lib/cli/bench/free-ports.js'
 import type { PeerOptions } from '../../lib/index.js'
@@ -40,6 +40,8 @@ export interface MemberConfig {
   readonly watchesLoop?: boolean
   /** The member calls `start()`, and not `Peer.open`. */
   readonly callsStart?: boolean
+  /** The member sets V8's flag as `vivarium serve` does. */
+  readonly isServer?: boolean
 }
 
 export interface VivariumOptions {
@@ -50,6 +52,7 @@ export interface VivariumOptions {
   /** @default loopback */
   readonly network?: Network
   readonly callsStart?: boolean
+  readonly isServer?: boolean
 }
 
 /** The messages that a member sends unprompted. */
@@ -89,7 +92,13 @@ export function startApplications(directory: string): Promise<Applications> {
 export async function startVivarium(
   directory: string,
   shape: Shape,
-  { program = OWN_MEMBER, options = {}, network = LOOPBACK, callsStart = false }: VivariumOptions = {},
+  {
+    program = OWN_MEMBER,
+    options = {},
+    network = LOOPBACK,
+    callsStart = false,
+    isServer = false,
+  }: VivariumOptions = {},
 ): Promise<VivariumEnsemble> {
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
@@ -103,7 +112,7 @@ export async function startVivarium(
   const start: VivariumEnsemble['start'] = (server, more) => {
     const at = monotonicMs()
     const clientPort = ports[server]!
-    const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort, callsStart }
+    const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort, callsStart, isServer }
     const child = startMember(program, { ...config, ...more, voters: shape.voters }, network.prefix(server))
     const member: Member = { child, status: undefined }
     members.set(server, member)
@@ -177,7 +186,7 @@ export function leadershipOf(
 }
 
 function startMember(program: string, config: MemberConfig, prefix: readonly string[]): ChildProcess {
-  const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config.id)]
+  const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config)]
   const [execPath, ...execArgv] = [...prefix, process.execPath, ...flags] as [string, ...string[]]
   const stdio: ('ignore' | 'inherit' | 'ipc')[] = ['ignore', 'inherit', 'inherit', 'ipc']
   return owned(
@@ -208,9 +217,9 @@ export function vivariumProgram(): string {
 }
 
 /** `VIVARIUM_CPU_PROFILE=<directory>` keeps a CPU profile of each member. */
-function profileArguments(id: number): string[] {
+function profileArguments({ id, dataDir }: MemberConfig): string[] {
   const { VIVARIUM_CPU_PROFILE: directory } = process.env
-  return directory === undefined
-    ? []
-    : ['--cpu-prof', `--cpu-prof-dir=${directory}`, `--cpu-prof-name=member-${id}.cpuprofile`]
+  // The folder of an ensemble has the name of its contestant.
+  const name = `${basename(dirname(dataDir))}-${id}.cpuprofile`
+  return directory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${directory}`, `--cpu-prof-name=${name}`]
 }

@@ -51,7 +51,7 @@ async function percentMore(contest: Contest, inFlight: number): Promise<number> 
 
 async function start(metrics: boolean) {
   const folder = await temporaryFolder()
-  const ensemble = await startVivarium(folder, THREE_VOTERS, { options: { metrics } })
+  const ensemble = await startVivarium(folder, THREE_VOTERS, { options: { metrics }, isServer: true })
   return {
     ensemble,
     servers: { hosts: await leaderLast(ensemble), pids: ensemble.pids() },

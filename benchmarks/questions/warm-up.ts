@@ -14,7 +14,8 @@ const COLD_SAMPLES = 2
 
 export async function warmUp(contest: Contest): Promise<Figure[]> {
   const { ms, settleMs } = contest.options
-  const settlings = await contest.settle(LOAD.what, turnsOf(contest, LOAD, (2 * ms) / 3, 0), {
+  const load = { ...LOAD, withEmbedded: contest.running.has('embedded') }
+  const settlings = await contest.settle(LOAD.what, turnsOf(contest, load, (2 * ms) / 3, 0), {
     span: SPAN,
     msMax: settleMs,
   })

@@ -24,7 +24,7 @@ export const blocking: FreshQuestion = {
     const figures: Figure[] = []
     for (const blockMs of options.full ? [200, 500, 1000] : [500]) {
       // A peer that has seen long pauses waits longer before an election, so each length gets new members.
-      await using contest = await Contest.open({ ...options, alone: true, withStart: true })
+      await using contest = await Contest.open({ ...options, alone: true, withStart: true, embedded: 'instead' })
       const name = `blocks of ${blockMs} ms every ${BLOCK_EVERY_MS / 1000} s`
       const job = { kind: 'blocking writes', blockMs, ms: LENGTH * options.ms } as const
       const turns = [...contest.applications].map(

@@ -44,7 +44,10 @@ export const blocks: FreshQuestion = {
 async function measure(options: ContestOptions): Promise<Blocks> {
   const nodes = treeSize(options)
   const peer = { checkpointLogBytes: nodes * LOG_BYTES_PER_ZNODE }
-  await using contest = await Contest.open({ ...options, alone: true, peer }, { voters: 1, observers: 1 })
+  await using contest = await Contest.open(
+    { ...options, alone: true, embedded: 'instead', peer },
+    { voters: 1, observers: 1 },
+  )
   const { vivarium } = contest
   const longest = (server: number) => vivarium.embedded(server, { kind: 'longest block' })
   await vivarium.kill(OBSERVER)

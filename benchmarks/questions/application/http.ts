@@ -38,7 +38,7 @@ export const http: FreshQuestion = {
 
 async function measure(options: ContestOptions, thread: boolean, barePort: number): Promise<Figure[]> {
   const name = thread ? 'HTTP p99, `thread`' : 'HTTP p99'
-  await using contest = await Contest.open({ ...options, alone: true, peer: { thread } })
+  await using contest = await Contest.open({ ...options, alone: true, embedded: 'instead', peer: { thread } })
   const { vivarium } = contest
   const port = await vivarium.embedded(await vivarium.leader(), { kind: 'serve HTTP' })
   await warmUp(contest)

@@ -15,7 +15,7 @@ export const bus: FreshQuestion = {
   title: 'How fast are messages, counts and Socket.IO between processes, without the log?',
   absent: whyNoRedis,
   async askFresh(options) {
-    await using contest = await Contest.open({ ...options, alone: true })
+    await using contest = await Contest.open({ ...options, alone: true, embedded: 'instead' })
     const single = { id: 'bus-single', what: 'bus: a single message', onlyLatency: true }
     const rows = (options.inFlight ?? [64]).flatMap(inFlight => {
       const named = (id: string, what: string) => ({
@@ -36,10 +36,10 @@ export const bus: FreshQuestion = {
 }
 
 /** The rate is that of the slowest subscriber. */
-function broadcastsOn({ vivarium }: Contest, by: Broadcasts['by'], inFlight: number): Row['run'] {
+function broadcastsOn({ embedded: members }: Contest, by: Broadcasts['by'], inFlight: number): Row['run'] {
   return async load => {
-    const job = { kind: 'broadcasts', ...load, by, inFlight, members: vivarium.hosts.length } as const
-    const all = await Promise.all(vivarium.hosts.map((_, member) => vivarium.embedded(member, { ...job, member })))
+    const job = { kind: 'broadcasts', ...load, by, inFlight, members: members.hosts.length } as const
+    const all = await Promise.all(members.hosts.map((_, member) => members.embedded(member, { ...job, member })))
     // The only sender of single messages has no latencies.
     const subscribers = inFlight === 0 ? all.slice(1) : all
     return {

@@ -35,12 +35,12 @@ export const rateLimiter: Question = {
 
 /** The rate is that of all members together. */
 export function decisionsOn(
-  { vivarium }: Contest,
+  { embedded: members }: Contest,
   decisions: Pick<Decisions, 'inFlight' | 'limit' | 'keys' | 'durable'>,
 ): Row['run'] {
   return async load => {
     const job = { kind: 'decisions', ...load, ...decisions } as const
-    const loads = await Promise.all(vivarium.hosts.map((_, server) => vivarium.embedded(server, job)))
+    const loads = await Promise.all(members.hosts.map((_, server) => members.embedded(server, job)))
     return {
       perSecond: loads.reduce((sum, { perSecond }) => sum + perSecond, 0),
       latencies: mergeDistributions(loads.map(({ latencies }) => latencies)),

@@ -12,16 +12,16 @@ export const topic: Question = {
   title: 'How many messages a second reach every process, and how soon?',
   absent: whyNoRedis,
   ask(contest) {
-    const { vivarium, options } = contest
+    const { embedded: members, options } = contest
     const rowOf = (publishers: 1 | 3, inFlight: number): Row => ({
       id: `topic-${publishers}-${inFlight}`,
       what: `messages of 100 B, ${publishers} × ${inFlight} in flight`,
       async run(load) {
-        const follower = ((await vivarium.leader()) + 1) % vivarium.hosts.length
+        const follower = ((await members.leader()) + 1) % members.hosts.length
         const all = await Promise.all(
-          vivarium.hosts.map((_, server) => {
+          members.hosts.map((_, server) => {
             const publishes = publishers > 1 || server === follower
-            return vivarium.embedded(server, { kind: 'messages', ...load, inFlight: publishes ? inFlight : 0 })
+            return members.embedded(server, { kind: 'messages', ...load, inFlight: publishes ? inFlight : 0 })
           }),
         )
         return {
