@@ -1,8 +1,8 @@
 /** The names of everything that is measured, in the order of the columns of a table. */
 
 /**
- * `vivarium` is its client port, loaded as ZooKeeper is.
- * `embedded` is the ensemble of `vivarium`, loaded inside its members. `start` is three members of `start()` with its
+ * `vivarium` runs as `vivarium serve` does, and its client port is loaded as ZooKeeper's is.
+ * `embedded` is three such peers without V8's flag, loaded from inside. `start` is three members of `start()` with its
  * defaults, loaded in the same way. `minimal` is three Node.js processes that do only the I/O of a write.
  */
 const SERVERS = ['vivarium', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
@@ -15,11 +15,14 @@ export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'
 const SERVICES = ['in-memory', 'former', 'on-disks', 'bare'] as const
 /** `in-memory` on each of these versions. */
 const NODES = ['node-24', 'node-20'] as const
+/** `in-memory` with the flags for a small heap, and without. */
+const HEAPS = ['flags', 'no-flags'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
 /** Ensembles of `vivarium bench`: 3, 5 or 7 voters, and three voters with 2 or 4 observers. */
 export const SHAPES = ['voters-3', 'voters-5', 'voters-7', 'observers-2', 'observers-4'] as const
 export const CONTESTANTS = [
   ...SERVICES,
+  ...HEAPS,
   ...NODES,
   ...SERVERS,
   'PostgreSQL',

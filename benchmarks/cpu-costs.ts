@@ -15,7 +15,7 @@ import { leaderLast, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startVivarium } from './ensembles/vivarium.js'
 import type { Load } from './load/closed-loop.js'
 import type { Job } from './load/generator.js'
-import { bareMiB, residentMiB } from './machine.js'
+import { bareMiB, memoryMiB, peakMiB } from './machine.js'
 import { OWN_GROUP, owned } from './processes.js'
 import { SPARSE_PER_SECOND } from './questions/application/sparse.js'
 import { locksInAll } from './questions/everyday/measurements.js'
@@ -92,13 +92,13 @@ async function measure(which: string, programs: string, directory: string, gener
   await ensemble.stop()
   const instance = join(programs, 'questions/everyday/instance.js')
   await using service = await Service.start('in-memory', [directory], { program: instance })
-  const bare = bareMiB()
-  const largest = (field: 'now' | 'peak') => Math.max(...service.pids.map(pid => residentMiB(pid)[field])) - bare
-  const atRest = largest('now')
+  const bare = bareMiB().resident
+  const largest = (mibOf: (pid: number) => number) => Math.max(...service.pids.map(mibOf)) - bare
+  const atRest = largest(pid => memoryMiB(pid).resident)
   const locks = () => locksInAll(service, LOAD.warmMs).then(() => locksInAll(service, LOAD.ms))
   const { cpuMs } = await elections.repeating('lock', new Map([[`start (${which})`, service]]), locks)
   await steadyLoad(service, MEMORY_LOAD)
-  return [...costs, cpuMs, atRest, largest('peak')]
+  return [...costs, cpuMs, atRest, largest(peakMiB)]
 }
 
 /** Rejects if calls failed: the CPU time for each of the others would be wrong, or not a number. */

@@ -5,10 +5,12 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
+import { setTimeout as pause } from 'node:timers/promises'
 
 export { monotonicMs } from '../lib/cli/bench/loops.js'
 
 const TICKS_PER_SECOND = 100
+const SAMPLE_MS = 50
 const MIB = 1024 * 1024
 
 /** CPU time that the processes have used since they began, in ms. */
@@ -44,16 +46,56 @@ function threadTimes(pids: readonly number[], name: RegExp | undefined): Map<str
   return times
 }
 
-/** The resident memory of a process, now and at its highest, with the mapped files. */
-export function residentMiB(pid: number): { readonly now: number; readonly peak: number } {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  const mibOf = (field: RegExp) => Number(field.exec(status)![1]) / 1024
-  return { now: mibOf(/^VmRSS:\s*(\d+)/m), peak: mibOf(/^VmHWM:\s*(\d+)/m) }
+/** In MiB. */
+export interface Memory {
+  /** With the pages of mapped files, such as Node.js itself. Processes share those, and the kernel can drop them. */
+  readonly resident: number
+  /** Without those pages. */
+  readonly anonymous: number
 }
 
-/** The resident memory of Node.js without a program. */
-export function bareMiB(node = process.execPath): number {
-  return Number(execFileSync(node, ['-p', 'String(process.memoryUsage.rss())'])) / MIB
+export function memoryMiB(pid: number): Memory {
+  return memoryIn(statusOf(pid))
+}
+
+/** The highest resident memory of a process since its start. */
+export function peakMiB(pid: number): number {
+  return mibIn(statusOf(pid), 'VmHWM')
+}
+
+/** The memory of Node.js without a program. */
+export function bareMiB(node = process.execPath): Memory {
+  return memoryIn(execFileSync(node, ['-p', 'fs.readFileSync("/proc/self/status", "utf8")'], { encoding: 'utf8' }))
+}
+
+/** Runs `work`, and resolves with the peaks of each process. The kernel keeps no anonymous peak, so that is sampled. */
+export async function peaksDuring(pids: readonly number[], work: () => Promise<void>): Promise<Map<number, Memory>> {
+  const anonymous = new Map(pids.map(pid => [pid, 0]))
+  const sample = (): void => {
+    for (const [pid, most] of anonymous) anonymous.set(pid, Math.max(most, memoryMiB(pid).anonymous))
+  }
+  let isOver = false
+  const sampling = async (): Promise<void> => {
+    for (; !isOver; await pause(SAMPLE_MS)) sample()
+    sample()
+  }
+  const working = work().finally(() => {
+    isOver = true
+  })
+  await Promise.all([working, sampling()])
+  return new Map(pids.map(pid => [pid, { resident: peakMiB(pid), anonymous: anonymous.get(pid)! }]))
+}
+
+function statusOf(pid: number): string {
+  return readFileSync(`/proc/${pid}/status`, 'utf8')
+}
+
+function memoryIn(status: string): Memory {
+  return { resident: mibIn(status, 'VmRSS'), anonymous: mibIn(status, 'RssAnon') }
+}
+
+function mibIn(status: string, field: string): number {
+  return Number(new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(status)![1]) / 1024
 }
 
 /** Whether SIGSTOP has reached every thread of the process. */

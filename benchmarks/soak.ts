@@ -5,7 +5,7 @@
  *   npm run bench:soak [-- --minutes 60]
  */
 import { parseArgs } from 'node:util'
-import { bareMiB, cpuMs, hardware, monotonicMs, residentMiB } from './machine.js'
+import { bareMiB, cpuMs, hardware, memoryMiB, monotonicMs, peakMiB } from './machine.js'
 import { endAllAtExit, temporaryFolder } from './processes.js'
 import { Service } from './questions/everyday/service.js'
 import { median } from './statistics.js'
@@ -33,7 +33,7 @@ setTimeout(
 
 const service = await Service.start('in-memory', [await temporaryFolder()])
 await service.askAll('work', 1)
-const bare = bareMiB()
+const bare = bareMiB().resident
 const began = monotonicMs()
 const samples: number[][] = []
 let failed = 0
@@ -42,7 +42,7 @@ while (monotonicMs() - began < minutes * 60_000) {
   const cpuBefore = cpuMs(service.pids)
   const failures = (await service.askAll('steady', ROUND)).flat()
   const cpuPercent = (100 * (cpuMs(service.pids) - cpuBefore)) / (ROUND.steps * ROUND.stepMs)
-  const mibs = LASTING.map(instance => residentMiB(service.pids[instance]!).now - bare)
+  const mibs = LASTING.map(instance => memoryMiB(service.pids[instance]!).resident - bare)
   samples.push(mibs)
   failed += failures.length
   const minute = ((monotonicMs() - began) / 60_000).toFixed(1)
@@ -58,7 +58,7 @@ for (const instance of LASTING) {
   const quarters = [0, 1, 2, 3].map(quarter =>
     median(samples.filter((_, at) => Math.floor((4 * at) / samples.length) === quarter).map(mibs => mibs[instance]!)),
   )
-  const peak = residentMiB(service.pids[instance]!).peak - bare
+  const peak = peakMiB(service.pids[instance]!) - bare
   isLevel &&= quarters[3]! <= GROWTH_MAX * quarters[1]!
   console.log(`medians of the quarters: ${quarters.map(mib => mib.toFixed(1)).join(', ')}; peak ${peak.toFixed(1)} MiB`)
 }

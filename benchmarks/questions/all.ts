@@ -16,6 +16,7 @@ import { sizes } from './ensemble/sizes.js'
 import { everyday } from './everyday/everyday.js'
 import { nodeVersions } from './everyday/node-versions.js'
 import { resident } from './everyday/resident.js'
+import { smallHeap } from './everyday/small-heap.js'
 import { cutOff, failover } from './failover/failover.js'
 import { fleet } from './fleet/fleet.js'
 import { instruments } from './instruments.js'
@@ -35,6 +36,7 @@ export const questions: readonly (Question | FreshQuestion)[] = [
   everyday,
   roundTrip,
   resident,
+  smallHeap,
   nodeVersions,
   transports,
   sizes,

@@ -9,7 +9,7 @@ import type { Figure } from '../question.js'
 import { median } from '../statistics.js'
 
 /** The first of these that has a figure stands for vivarium. */
-const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'node-24']
+const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'flags', 'node-24']
 const PEERS: readonly Contestant[] = [
   'ZooKeeper',
   'etcd',
@@ -17,6 +17,7 @@ const PEERS: readonly Contestant[] = [
   'Redis',
   'node-zookeeper-client',
   'zookeeper-native',
+  'no-flags',
   'node-20',
 ]
 

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { vivariumProgram } from '../../ensembles/vivarium.js'
-import { bareMiB, residentMiB } from '../../machine.js'
+import { bareMiB, memoryMiB } from '../../machine.js'
 import { NODES, nodeBinary } from '../../peers/installed.js'
 import { removeFolder, temporaryFolder } from '../../processes.js'
 import type { Figure, FreshQuestion } from '../../question.js'
 import { measure } from './everyday.js'
 import { measurements } from './measurements.js'
-import { REST_MS } from './resident.js'
+import { KINDS, REST_MS } from './resident.js'
 import { Service } from './service.js'
 
 type Name = keyof typeof NODES
@@ -33,7 +33,7 @@ export const nodeVersions: FreshQuestion = {
       for (const name of NAMES)
         services.set(name, await Service.start('in-memory', [join(folder, name)], { node: nodeBinary(name) }))
       await pause(REST_MS)
-      const figures = [...services].map(([name, service]) => memoryAtRest(name, service))
+      const figures = [...services].flatMap(([name, service]) => memoryAtRest(name, service))
       for (const each of measurements.filter(({ rows }) => ROWS.includes(rows[0]![0])))
         figures.push(...(await measure(TABLE, each, services, options)))
       return figures.map(figure => ({ ...figure, node: NODES[figure.who as Name] }))
@@ -45,8 +45,11 @@ export const nodeVersions: FreshQuestion = {
 }
 
 /** As in `rss`: the largest instance, beyond an empty process of the same version. */
-function memoryAtRest(who: Name, { pids }: Service): Figure {
-  const mib = Math.max(...pids.map(pid => residentMiB(pid).now)) - bareMiB(nodeBinary(who))
-  const what = 'memory of one instance, at rest'
-  return { id: `${TABLE}-rest`, table: TABLE, what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+function memoryAtRest(who: Name, { pids }: Service): Figure[] {
+  const [instances, bare] = [pids.map(memoryMiB), bareMiB(nodeBinary(who))]
+  return KINDS.map(({ kind, suffix, name }) => {
+    const mib = Math.max(...instances.map(memory => memory[kind])) - bare[kind]
+    const what = `${name} of one instance, at rest`
+    return { id: `${TABLE}-rest${suffix}`, table: TABLE, what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+  })
 }

@@ -1,6 +1,7 @@
 /** Question: how much resident memory does a service pay for each product, in its instances and in further servers? */
 import { setTimeout as pause } from 'node:timers/promises'
-import { bareMiB, residentMiB } from '../../machine.js'
+import type { ContestOptions } from '../../contest.js'
+import { bareMiB, type Memory, memoryMiB, peaksDuring } from '../../machine.js'
 import type { Figure, FreshQuestion } from '../../question.js'
 import { type ServiceName, withServices } from './everyday.js'
 import type { Service } from './service.js'
@@ -9,6 +10,12 @@ import type { Service } from './service.js'
 export const REST_MS = 15_000
 /** 150 s, so the empty parents of locks have come and gone twice. */
 const LOAD = { steps: 1500, stepMs: 100 }
+
+/** Each figure of memory has a row for both. The suffix ends its id. */
+export const KINDS = [
+  { kind: 'resident', suffix: '', name: 'memory' },
+  { kind: 'anonymous', suffix: '-anonymous', name: 'anonymous memory' },
+] as const
 
 /** With `--rows`, the question ends before the load. */
 export const REST_ROW = 'rest'
@@ -23,26 +30,26 @@ export const resident: FreshQuestion = {
       const figures: Figure[] = []
       await pause(REST_MS)
       const measure = async ([who, service]: readonly [ServiceName, Service]): Promise<void> => {
-        const read = (id: string, when: string, field: 'now' | 'peak'): void => {
-          const common = { table: 'resident', who, unit: 'MiB', better: 'lower' } as const
-          const instances = service.pids.map(pid => residentMiB(pid)[field] - bare)
-          const servers = serverPids(who).map(pid => residentMiB(pid)[field])
-          const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
-          figures.push(
-            { ...common, id, what: `memory of one instance, ${when}`, rounds: [Math.max(...instances)] },
-            {
-              ...common,
-              id: `${id}-all`,
-              what: `total memory of three instances and any separate servers, ${when}`,
-              rounds: [all],
-            },
-          )
+        const add = (id: string, when: string, memoryOf: (pid: number) => Memory): void => {
+          for (const { kind, suffix, name } of KINDS) {
+            const row = (rowId: string, what: string, mib: number): Figure => {
+              return { id: rowId + suffix, table: 'resident', what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+            }
+            const instances = service.pids.map(pid => memoryOf(pid)[kind] - bare[kind])
+            const servers = serverPids(who).map(pid => memoryOf(pid)[kind])
+            const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
+            figures.push(
+              row(id, `${name} of one instance, ${when}`, Math.max(...instances)),
+              row(`${id}-all`, `total ${name} of three instances and any separate servers, ${when}`, all),
+            )
+          }
         }
         options.progress(`rss · ${who}`)
-        read('resident-rest', 'at rest', 'now')
+        add('resident-rest', 'at rest', memoryMiB)
         if (options.rows !== undefined) return
-        await steadyLoad(service, LOAD)
-        read('resident-peak', 'peak under load', 'peak')
+        const pids = [...service.pids, ...serverPids(who)]
+        const peaks = await peaksDuring(pids, () => steadyLoad(service, loadOf(options)))
+        add('resident-peak', 'peak under load', pid => peaks.get(pid)!)
       }
       // The load of etcd and Redis fits the cores together, which saves the time of one.
       const isPeer = ([who]: readonly [ServiceName, Service]) => who === 'etcd' || who === 'Redis'
@@ -50,6 +57,11 @@ export const resident: FreshQuestion = {
       await Promise.all([...services].filter(isPeer).map(measure))
       return figures
     }),
+}
+
+/** A hundred times `--seconds`, up to the length of `LOAD`. */
+export function loadOf({ ms }: ContestOptions): typeof LOAD {
+  return { ...LOAD, steps: Math.min(LOAD.steps, Math.ceil((100 * ms) / LOAD.stepMs)) }
 }
 
 /** Rejects if a call has failed, because less work may take less memory. */

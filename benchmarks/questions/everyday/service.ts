@@ -13,6 +13,8 @@ interface Launch {
   readonly program?: string | undefined
   /** The binary of another Node.js. */
   readonly node?: string
+  /** For Node.js. */
+  readonly flags?: readonly string[]
 }
 
 type Result<Step extends keyof Steps> = Awaited<ReturnType<Steps[Step]>>
@@ -22,10 +24,10 @@ export class Service implements AsyncDisposable {
   readonly #fork: (instance: number) => ChildProcess
 
   private constructor(product: ProductName, places: readonly string[], launch: Launch) {
-    const { program = PROGRAM, node: execPath = process.execPath } = launch
+    const { program = PROGRAM, node: execPath = process.execPath, flags = [] } = launch
     this.#fork = instance => {
       const args = [product, places[instance % places.length]!, `${instance}`]
-      return owned(fork(program, args, { ...OWN_GROUP, execPath, execArgv: [], serialization: 'advanced' }))
+      return owned(fork(program, args, { ...OWN_GROUP, execPath, execArgv: [...flags], serialization: 'advanced' }))
     }
   }
 
