@@ -1,4 +1,4 @@
-/** What one member costs a fleet, counted on virtual time. benchmarks/README.md has larger fleets. */
+/** What one member costs a fleet, counted on virtual time. The benchmark `fleet` has larger ones. */
 import { expect } from 'chai'
 import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
 import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
