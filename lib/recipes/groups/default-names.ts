@@ -1,7 +1,7 @@
 /**
  * The default names that the clients of this process have in groups. All would be `host:pid`, and wait for each other.
  * - A client gets a suffix only while another one wants the name in the same group. So a restart keeps the name.
- * - A member keeps its claim while it renews its session. It loses it when it begins to leave, or its client ends.
+ * - A member keeps its claim while it renews its session. It loses it when it leaves, or its client ends.
  */
 import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import { joinPath } from '../../model/tree/path.js'

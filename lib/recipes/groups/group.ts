@@ -170,7 +170,7 @@ export class Group<T = unknown> {
       node.close().catch(() => undefined)
       throw error
     }
-    return new Membership(name, node, profile, internals, claim)
+    return new Membership(name, node, profile, internals)
   }
 
   /**
@@ -207,7 +207,6 @@ export class Membership<T> implements AsyncDisposable {
   readonly name: string
   readonly #node: PersistentNode<MemberProfile<T>>
   readonly #internals: ClientInternals
-  readonly #claim: NameClaim | undefined
   #profile: MemberProfile<T>
 
   /** @internal Use `Group.join`. */
@@ -216,9 +215,7 @@ export class Membership<T> implements AsyncDisposable {
     node: PersistentNode<MemberProfile<T>>,
     profile: MemberProfile<T>,
     internals: ClientInternals,
-    claim?: NameClaim,
   ) {
-    this.#claim = claim
     this.#internals = internals
     this.name = name
     this.#node = node
@@ -262,9 +259,7 @@ export class Membership<T> implements AsyncDisposable {
    * @example await me.leave({ timeout: 1_000 })
    */
   leave(options?: WaitOptions): Promise<void> {
-    const limits = limitsIn(this.#internals, 'Membership.leave', options)
-    this.#claim?.release()
-    return this.#node.close(limits)
+    return this.#node.close(limitsIn(this.#internals, 'Membership.leave', options))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -311,8 +311,7 @@ export class LevelStorage implements WatchedStorage {
       components,
       failStop: this.#failStop,
       withTreeLock: step => this.#withTreeLock(step),
-      // Cleaning needs new files, and would fail a store whose directory is missing.
-      isOpen: () => this.#state === 'open' && this.#cleaner !== undefined && this.#missing === undefined,
+      isOpen: () => this.#state === 'open' && this.#cleaner !== undefined,
       isReceiving: () => this.#receiving,
       compactBytes: this.#options.compactBytes,
     })

@@ -35,6 +35,7 @@ class World {
     storage: {
       findMissing: async files => {
         this.checks.push(files)
+        if (this.missing !== undefined) await settled()
         if (this.missing instanceof Error) throw this.missing
         return this.missing
       },

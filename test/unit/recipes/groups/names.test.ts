@@ -40,9 +40,10 @@ describe('the names in a Group', () => {
     const leaving = first.leave()
     expect(await nameOf(clients[1])).to.equal(NAME)
     const closing = clients[1].close()
-    const failed = codeOf(new Group(clients[0], '/names').join({ data: 1n }))
-    await Promise.all([leaving, closing])
-    expect([await failed, await nameOf(clients[2])]).to.deep.equal(['CODEC_ERROR', NAME])
+    const third = await join(clients[2])
+    await Promise.all([leaving, closing, third.leave()])
+    const failed = await codeOf(new Group(clients[0], '/names').join({ data: 1n }))
+    expect([third.name, failed, await nameOf(clients[2])]).to.deep.equal([NAME, 'CODEC_ERROR', NAME])
   })
 
   it('are free when their client has ended by an expiry', async () => {
@@ -89,7 +90,8 @@ describe('the names in a Group', () => {
   it('do not warn about a crashed predecessor, also if an outage prolongs its session', async () => {
     for (const [name, outageMs] of [
       ['a', 0],
-      ['b', 5 * TIMEOUT_MS],
+      ['b', 0.7 * TIMEOUT_MS],
+      ['c', 5 * TIMEOUT_MS],
     ] as const) {
       const leader = ensemble.leader()!
       const [crashing, waiting] = [1, 2, 3].filter(id => id !== leader) as [number, number]
