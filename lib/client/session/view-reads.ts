@@ -5,8 +5,10 @@
  * - A read or a write is late if it ends after the function.
  * - Work that waits for anything but the view is not awaited. The view refuses it later.
  */
+import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { afterMicrotasks } from '../../platform/waits.js'
+import { isTransient } from '../channel/retry.js'
 
 /** Further ones wait for a timer. A repeated read needs no I/O, so an endless loop would block the event loop. */
 const LATE_READS_AT_ONCE = 1000
@@ -18,8 +20,6 @@ export class ViewReads {
   #inFlight = 0
   #ended = 0
   #begunLate = 0
-  /** The function has had an answer since those in flight began. So it may have left them, as `Promise.any` does. */
-  #hasRaced = false
   #lateFailure: { readonly error: unknown } | undefined
   #onIdle: (() => void) | undefined
 
@@ -27,13 +27,18 @@ export class ViewReads {
     this.#clock = clock
   }
 
-  /** The error of a late read or write, if that may have cost the transaction a write. */
+  /**
+   * The error of a late read or write, if a retry may pass, or a late write shows that others may be missing.
+   * Otherwise the function may not need that read, and may have caught its error. Released programs commit then.
+   */
   get failure(): { readonly error: unknown } | undefined {
-    return this.hasLateWrites || !this.#hasRaced ? this.#lateFailure : undefined
+    const error = this.#lateFailure?.error
+    const mayPass = error instanceof ZooKeeperError && isTransient(error.code)
+    return this.hasLateWrites || mayPass ? this.#lateFailure : undefined
   }
 
   async track<R>(read: () => Promise<R>): Promise<R> {
-    if (this.#inFlight++ === 0 && !this.#hasFunctionEnded) this.#hasRaced = false
+    this.#inFlight++
     const waits = this.#hasFunctionEnded && ++this.#begunLate > LATE_READS_AT_ONCE
     try {
       return await read()
@@ -42,7 +47,6 @@ export class ViewReads {
       throw error
     } finally {
       if (waits) await new Promise<void>(resolve => this.#clock.schedule(1, resolve))
-      this.#hasRaced ||= !this.#hasFunctionEnded
       this.#ended++
       if (--this.#inFlight === 0) this.#onIdle?.()
     }

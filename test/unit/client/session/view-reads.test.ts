@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { from, of, Subject } from 'rxjs'
 import * as z from 'zod'
+import { ViewReads } from '../../../../lib/client/session/view-reads.js'
 import { json, sharedMap, type TransactionView, text, withSchema, ZooKeeperError } from '../../../../lib/index.js'
 import { upTo } from '../../../support/peers/observations.js'
 import { refused, rejectionOf } from '../../../support/refusal.js'
@@ -99,16 +100,32 @@ describe('a function of transact that returns before its work has ended', () => 
       expect([map.get('a'), lost, world.warnings.length]).to.deep.equal([call === 'delete' ? undefined : 2, [], 1])
     })
 
-  for (const credited of [['/c'], ['/b', '/c']])
-    it(`writes nothing if a late read fails, of ${credited.length}`, async () => {
-      await spoil('/c')
-      const call = world.zk.transact(async view => {
-        await add(view, '/a', -2)
-        for (const path of credited) begin(() => add(view, path, 1))
-      })
-      await refused(call, 'CODEC_ERROR')
-      expect([await world.stored('/a'), await world.stored('/b')]).to.deep.equal([100, 100])
+  it('writes nothing if one of two late reads fails', async () => {
+    await spoil('/c')
+    const call = world.zk.transact(async view => {
+      await add(view, '/a', -2)
+      for (const path of ['/b', '/c']) begin(() => add(view, path, 1))
     })
+    await refused(call, 'CODEC_ERROR')
+    expect([await world.stored('/a'), await world.stored('/b')]).to.deep.equal([100, 100])
+  })
+
+  it('commits as release 0.10 does if a read fails that the function has begun, caught and not needed', async () => {
+    await spoil('/c')
+    await world.zk.transact(view => {
+      void view.get('/c').catch(() => undefined)
+      view.set('/a', 1)
+    })
+    expect([await world.stored('/a'), world.warnings]).to.deep.equal([1, []])
+  })
+
+  it('fails its run if the only late read has lost the connection', async () => {
+    const reads = new ViewReads(world.ensemble.clock)
+    const error = new ZooKeeperError('CONNECTION_LOSS', 'during an election')
+    begin(() => reads.track(() => Promise.reject(error)))
+    await reads.finish()
+    expect(reads.failure).to.deep.equal({ error })
+  })
 
   it('writes nothing if a late read fails beside a late write, after an answer', async () => {
     await spoil('/c')
