@@ -7,6 +7,7 @@
 import type { Subscriber } from 'rxjs'
 import { type Codec, tryDecode } from '../../client/values/codec.js'
 import type { ZooKeeperError } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { encodeFrame, type Frame, Type } from './frames.js'
 import type { Link } from './link.js'
@@ -240,7 +241,7 @@ export class Subscriptions<T> implements Protocol {
       for (const subscriber of [...subject.subscribers]) subscriber.next(this.#recordOf(arrival))
       return
     }
-    subject.early.push(arrival instanceof Uint8Array ? arrival.slice() : arrival)
+    subject.early.push(isBytes(arrival) ? arrival.slice() : arrival)
     this.#earlyBytes += sizeOf(arrival)
     if (this.#earlyBytes > EARLY_BYTES_MAX) this.#startUpTo(this.#serial)
   }
@@ -254,11 +255,11 @@ export class Subscriptions<T> implements Protocol {
 }
 
 function isGap(arrival: Arrival): arrival is BusGap {
-  return arrival !== null && !(arrival instanceof Uint8Array)
+  return arrival !== null && !isBytes(arrival)
 }
 
 function sizeOf(arrival: Arrival): number {
-  return RECORD_BYTES + (arrival instanceof Uint8Array ? arrival.length : 0)
+  return RECORD_BYTES + (isBytes(arrival) ? arrival.length : 0)
 }
 
 function end(subscriber: Subscriber<never>, error: ZooKeeperError): void {
