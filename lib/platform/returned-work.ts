@@ -47,8 +47,16 @@ function hasKeys(value: unknown): value is object {
   return typeof value === 'object' && value !== null
 }
 
-/** For the result of a callback that is not awaited. Reports its rejection, and an observable that would not run. */
-export function checkUnawaited(result: unknown, failed: (error: unknown) => void, notSubscribed: () => void): void {
-  if (isPromise(result)) result.then(value => isObservableWork(value) && notSubscribed()).catch(failed)
-  else if (isObservableWork(result)) notSubscribed()
+/**
+ * For the result of a callback that is not awaited. Reports its rejection, and an observable that would not run.
+ * For a promise, it returns one that resolves after those reports.
+ */
+export function checkUnawaited(
+  result: unknown,
+  failed: (error: unknown) => void,
+  notSubscribed: () => void,
+): Promise<unknown> | undefined {
+  if (isPromise(result)) return result.then(value => isObservableWork(value) && notSubscribed(), failed)
+  if (isObservableWork(result)) notSubscribed()
+  return undefined
 }

@@ -221,7 +221,7 @@ export const layers: readonly Layer[] = [
     mayAsType: ['platform/system'],
     reason:
       'node:async_hooks: a request knows its handler; node:crypto: the znode of a key is named by a hash; ' +
-      'node:os: a contender is named after its host; node:events: lead counts the listeners of its signal',
+      'node:os: a contender is named after its host; node:events: a lease counts the listeners of its signal',
   },
   {
     name: 'recipes/sockets',

@@ -1,7 +1,6 @@
 /** Calls some listeners in place of Socket.IO, which drops the promise of an `async` one. Their errors are logged. */
 import type { Adapter } from 'socket.io-adapter'
 import type { ClientInternals } from '../../client/session/client-internals.js'
-import { isPromise } from '../../platform/async-context.js'
 import { checkUnawaited } from '../../platform/returned-work.js'
 
 type Emitted = [event: string, ...args: unknown[]]
@@ -19,9 +18,7 @@ export function superviseListeners(
     emitter.rawListeners(event).flatMap(listener => {
       try {
         const result: unknown = listener.apply(emitter, args)
-        checkUnawaited(result, failed, notSubscribed)
-        // `checkUnawaited` reports the error.
-        return isPromise(result) ? result.catch(() => undefined) : []
+        return checkUnawaited(result, failed, notSubscribed) ?? []
       } catch (error) {
         failed(error)
         return []

@@ -7,6 +7,7 @@
  * - If a lease is lost while its session lives, its znode is deleted, so that the next contender gets the grant.
  * - The signal and the reason of a release are made on demand, because they cost more than the rest of a lease.
  */
+import { getEventListeners } from 'node:events'
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
@@ -171,6 +172,11 @@ export class Lease implements AsyncDisposable {
   /** @internal How often `signal` has been read. */
   get signalReads(): number {
     return this.#signalReads
+  }
+
+  /** @internal How many listeners `signal` has. Those of `onAbort` share one. */
+  get abortListeners(): number {
+    return getEventListeners(this.ownSignal, 'abort').length
   }
 
   /** @internal As `signal`, but it does not count as a read. */

@@ -4,17 +4,15 @@
  * - After a graceful stop the next leader waits until the function has returned. After a lost lease it does not.
  * - One call never runs its function twice at the same time.
  */
-import { getEventListeners } from 'node:events'
 import { distinctUntilChanged, map, type Observable, type ObservedValueOf } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import { callbackLog, isInterruption } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { isThenable } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { isPromise } from '../../platform/async-context.js'
 import { warnOfIgnored } from '../../platform/ignored-options.js'
 import { isObject } from '../../platform/option-checks.js'
 import { isUnfinished } from '../../platform/returned-work.js'
+import { queueMicrotask } from '../../platform/timers.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
@@ -24,7 +22,7 @@ import { type LineMember, members$, sameMembers } from '../lease/wait-queue-view
 import type { AnyClient } from '../lease/znodes.js'
 import { noticedAbortOf, subscribeWhileHeld } from '../work/work-result.js'
 import { ANY_LOCK, LOCK } from './lock.js'
-import { checkedObservable, fromCall, warnOfUnfinished } from './run.js'
+import { fromCall, observableOf, warnOfUnfinished } from './run.js'
 
 /** The label of Curator's LeaderLatch. */
 const LATCH = '-latch-'
@@ -109,8 +107,7 @@ export function lead$<Work extends Observable<unknown>>(
     const subscribe = async (lease: Lease): Promise<void> => {
       const noticed = noticedAbortOf(lease)
       try {
-        const work$ = checkedObservable<ObservedValueOf<Work>>('lead', await work(lease), path)
-        await subscribeWhileHeld(work$, lease, noticed, subscriber)
+        await subscribeWhileHeld(observableOf<ObservedValueOf<Work>>('lead', work, lease), lease, noticed, subscriber)
       } catch (error) {
         if (lease.ownSignal.reason === undefined) failure = error
         throw error
@@ -167,24 +164,24 @@ function isPermanent(cause: unknown): boolean {
 
 /** Calls `work`, and warns if it has returned while what it has begun goes on. */
 async function callLeader<R>(work: (lease: Lease) => R | Promise<R>, lease: Lease, path: string): Promise<R> {
-  const { ownSignal } = lease
-  const listeners = (): number => getEventListeners(ownSignal, 'abort').length
-  const listenersBefore = listeners()
+  const listenersBefore = lease.abortListeners
   const returned = work(lease)
   // After an await, a listener proves nothing: `fetch` leaves its own behind.
-  const awaitsAbort = listeners() > listenersBefore && (await hasEnded(returned))
-  const result = await returned
+  let awaitsAbort = lease.abortListeners > listenersBefore
+  // A function without an await has ended before the next microtask. One chain, because `close()` reads its stack.
+  let hasWaited = false
+  const ended = Promise.resolve(returned).then(value => {
+    awaitsAbort &&= !hasWaited
+    return value
+  })
+  queueMicrotask(() => {
+    hasWaited = true
+  })
+  const result = await ended
   if (isUnfinished(result)) warnOfUnfinished('lead', result, lease)
-  else if ((awaitsAbort || isTimer(result)) && ownSignal.reason === undefined)
+  else if ((awaitsAbort || isTimer(result)) && lease.ownSignal.reason === undefined)
     callbackLog(lease.internals).warnOnce(LEFT_RUNNING, { path })
   return result
-}
-
-/** Whether a function had already ended when it returned this, as an async function without an `await` has. */
-async function hasEnded(returned: unknown): Promise<boolean> {
-  if (!isPromise(returned)) return !isThenable(returned)
-  const pending = Symbol('pending')
-  return (await Promise.race([returned, pending])) !== pending
 }
 
 function isTimer(value: unknown): boolean {

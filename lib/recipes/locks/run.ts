@@ -82,12 +82,11 @@ export function runWithLease$<R>(
   return fromCall<R>(zk, options.signal, (signal, { next, unsubscribed }) => {
     const subscribe = async (lease: Lease): Promise<void> => {
       const noticed = noticedAbortOf(lease)
-      const work$ = checkedObservable<R>('run', await work(lease), lock.path)
       const running = new ObservableWork(lease)
       running.cancelAt(unsubscribed)
       running.cancelAt(signal, () => STOP_WORK_MS)
       try {
-        await running.subscribe(work$, next)
+        await running.subscribe(observableOf<R>('run', work, lease), next)
       } catch (error) {
         throw error === signal.reason ? lease.ownSignal.reason : error
       }
@@ -131,9 +130,23 @@ export function fromCall<R>(
   return inSubscriberContext(values$)
 }
 
-export function checkedObservable<R>(call: 'run' | 'lead', result: unknown, path: string): Observable<R> {
-  if (isObservable(result)) return result as Observable<R>
-  throw badArguments(`${call}$: work must return an observable. For any other function, use ${call}`, path)
+/** Calls `work` at the subscription, so that a cancellation also ends the wait for an async function. */
+export function observableOf<R>(call: 'run' | 'lead', work: Work<Observable<unknown>>, lease: Lease): Observable<R> {
+  const site = { what: `the function of ${call}$`, path: parentOf(lease.path) }
+  return new Observable<R>(subscriber => {
+    const begin = async (): Promise<void> => {
+      const work$ = await work(lease)
+      if (!isObservable(work$))
+        throw badArguments(`${call}$: work must return an observable. For any other function, use ${call}`, site.path)
+      // The event has passed, so the work could not notice it.
+      lease.ownSignal.throwIfAborted()
+      ;(work$ as Observable<R>).subscribe(subscriber)
+    }
+    begin().catch(error => {
+      if (!subscriber.closed) subscriber.error(error)
+      else if (!isInterruption(error, lease.ownSignal)) callbackLog(lease.internals).failed(site, error)
+    })
+  })
 }
 
 /** The caller gets the result, and may have meant that. So it only warns. */

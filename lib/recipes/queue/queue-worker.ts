@@ -18,7 +18,7 @@ import { checkNames } from '../lease/recipe-options.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
 import { lacksSpace, pauseAfterRefusal } from '../refused-writes.js'
 import { withRunTimeout } from '../work/run-timeout.js'
-import { runToEnd } from '../work/work-result.js'
+import { noticedAbortOf, runToEnd } from '../work/work-result.js'
 import type { WorkerActivity } from '../worker-activity.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { RunningItems } from './running-items.js'
@@ -160,7 +160,7 @@ function watchStops<T>({ internals, signal, stops }: Worker<T>): () => void {
 async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void> {
   const { internals, site, handler, signal, runTimeoutMs, stops } = worker
   const { lease } = item
-  const readsBefore = lease.signalReads
+  const noticed = noticedAbortOf(lease)
   const hadUncaughtError = noteUncaughtErrors()
   const noteStop = () => item.noteStop(!hadUncaughtError())
   stops.add(noteStop)
@@ -188,6 +188,6 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
   // The handler may have ended the item itself.
   if (lease.whyEnded !== undefined) return
   // A handler that returns after an abort does not say whether it has finished. One without the signal must have.
-  if (signal?.aborted && lease.signalReads > readsBefore) await lease.release()
+  if (signal?.aborted && noticed() !== undefined) await lease.release()
   else await (failure ? item.retry({ delay: item.retryDelay, ...failure }) : item.done())
 }

@@ -63,7 +63,7 @@ export class ObservableWork {
   }
 
   /** Resolves with the last value at the completion. Rejects with the error, or with the reason of a cancellation. */
-  subscribe<R>(work$: Observable<R>, next?: (value: R) => void): Promise<R | undefined> {
+  subscribe<R>(work$: Observable<R>, next?: (value: R) => void): Promise<{ readonly last: R | undefined }> {
     return new Promise((resolve, reject) => {
       let last: R | undefined
       const observer = {
@@ -74,7 +74,7 @@ export class ObservableWork {
         },
         error: reject,
         // Work that ends at `lease.signal` also completes at a loss.
-        complete: (): void => void (this.#mayGoOn() && resolve(last)),
+        complete: (): void => void (this.#mayGoOn() && resolve({ last })),
       }
       this.#reject = reject
       // With the subscriber in hand, a source that emits synchronously can be cancelled too.

@@ -53,7 +53,7 @@ export function noticedAbortOf(lease: Lease): NoticedAbort {
 export async function runToEnd(result: unknown, lease: Lease, path: string, noticed?: NoticedAbort): Promise<unknown> {
   let answer = result
   if (isObservableWork(result)) {
-    answer = await new ObservableWork(lease).subscribe(result)
+    answer = (await new ObservableWork(lease).subscribe(result)).last
     if (noticed?.() !== undefined) throw noticed()
   } else if (isPromiseList(result)) answer = await allEnded(result)
   // It may be meant never to end, so a wait could stop the worker.
@@ -65,11 +65,14 @@ export async function runToEnd(result: unknown, lease: Lease, path: string, noti
 /** For work that lasts as long as its lease, such as that on a share. A subscription ends with the lease too. */
 export async function runWhileHeld(work: () => unknown, lease: Lease): Promise<void> {
   const noticed = noticedAbortOf(lease)
+  const listenersBefore = lease.abortListeners
   const result = await work()
   if (isObservableWork(result)) await subscribeWhileHeld(result, lease, noticed)
-  else if (isOpenSubscription(result))
-    await subscribeWhileHeld(untilClosed(result), lease, noticed).finally(() => result.unsubscribe())
-  else if (isUnfinished(result)) await runToEnd(result, lease, parentOf(lease.path))
+  else if (isOpenSubscription(result)) {
+    // It has begun, so one that will end itself is listening by now. Any other would only delay the next holder.
+    const endsItself = lease.abortListeners > listenersBefore ? noticed : () => undefined
+    await subscribeWhileHeld(untilClosed(result), lease, endsItself).finally(() => result.unsubscribe())
+  } else if (isUnfinished(result)) await runToEnd(result, lease, parentOf(lease.path))
 }
 
 /**

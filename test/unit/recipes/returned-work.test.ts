@@ -124,6 +124,22 @@ describe('work that a function returns', () => {
       expect(seen).to.deep.equal([true])
     })
 
+    it('does not wait for an async function after unsubscribing, and logs its late error', async () => {
+      const running = lock.run$(async () => JSON.parse(await sleep(5000))).subscribe()
+      await ensemble.advance(100)
+      running.unsubscribe()
+      await ensemble.advance(100)
+      expect(await contentOf(zk, '/lock')).to.deep.equal([])
+      await ensemble.advance(5000)
+      expect(lines.join()).to.include('the function of run$ failed')
+    })
+
+    it('passes on a promise as a value, and does not wait for it', async () => {
+      const seen = record(lock.run$(() => of(new Promise(() => undefined))))
+      await ensemble.advance(100)
+      expect([seen.values.length, seen.ends]).to.deep.equal([1, ['complete']])
+    })
+
     it('leaves the wait queue when a waiter unsubscribes', async () => {
       const lease = await lock.acquire()
       const waiting = lock.run$(() => endless$).subscribe()
@@ -460,6 +476,35 @@ describe('work that a function returns', () => {
     }
     await ensemble.run(new Partition(zk, '/p', 1).run(work, { signal: stop.signal }))
     expect(active).to.equal(0)
+  })
+
+  it('the subscription of a share gets time to end only if it listens to the signal', async () => {
+    const works = [
+      (lease: Lease) => lease.signal.aborted || endless$.subscribe(),
+      (lease: Lease) => concat(endless$.pipe(untilAbort(lease)), after$(2000)).subscribe(),
+    ]
+    const seconds: number[] = []
+    for (const work of works) {
+      const stop = new AbortController()
+      const running = new Partition(zk, '/p', 1).run(work, { signal: stop.signal })
+      await ensemble.until(() => active === 1)
+      const since = ensemble.clock.now()
+      stop.abort()
+      await ensemble.run(running)
+      seconds.push(Math.round((ensemble.clock.now() - since) / 1000))
+    }
+    expect([seconds, active, lines]).to.deep.equal([[0, 2], 0, []])
+  })
+
+  it('a function of lead that listens to its signal may await close() under untilShutdown', async () => {
+    const started = await start({ env: {}, logger, peer: { thread: false } })
+    const work = async ({ signal }: Lease) => {
+      signal.addEventListener('abort', () => undefined)
+      await started.sync()
+      await started.close()
+    }
+    await untilShutdown(started, signal => lead(started, '/lead', work, { signal }))
+    expect(lines.join()).to.not.include('has not ended')
   })
 
   describe('warns once', () => {
