@@ -28,9 +28,9 @@ export function isOpenSubscription(value: unknown): value is Subscription {
   return hasKeys(value) && 'unsubscribe' in value && 'add' in value && 'closed' in value && value.closed === false
 }
 
-/** As `map` returns it for an async function. */
+/** As `map` returns it for an async function. A query of Prisma or Drizzle counts too, and runs only when awaited. */
 export function isPromiseList(value: unknown): value is readonly unknown[] {
-  return Array.isArray(value) && value.some(each => hasKeys(each) && 'then' in each && isPromise(each))
+  return Array.isArray(value) && value.some(each => hasKeys(each) && 'then' in each && typeof each.then === 'function')
 }
 
 /** Also in a list, as `map` returns it for a function that makes one. */

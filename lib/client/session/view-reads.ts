@@ -6,6 +6,7 @@
  * - Work that waits for anything but the view is not awaited. The view refuses it later.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { onRejection } from '../../platform/async-context.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { afterMicrotasks } from '../../platform/waits.js'
 import { isTransient } from '../channel/retry.js'
@@ -68,6 +69,18 @@ export class ViewReads {
   finish(): Promise<void> | undefined {
     this.#hasFunctionEnded = true
     return this.#inFlight + this.#ended === 0 ? undefined : this.#untilIdle()
+  }
+
+  /**
+   * Work beside the late writes may have thrown. If the function has returned its promises, that fails the run.
+   * Otherwise Node.js ends the process at the unhandled rejection, which must come before the commit.
+   */
+  async awaitErrors(result: unknown): Promise<void> {
+    const failed = (error: unknown): void => {
+      this.#lateFailure ??= { error }
+    }
+    if (Array.isArray(result)) for (const each of result) onRejection(each, failed)
+    await new Promise<void>(resolve => this.#clock.schedule(0, resolve))
   }
 
   async #untilIdle(): Promise<void> {

@@ -176,7 +176,12 @@ export class Lease implements AsyncDisposable {
 
   /** @internal How many listeners `signal` has. Those of `onAbort` share one. */
   get abortListeners(): number {
-    return getEventListeners(this.ownSignal, 'abort').length
+    try {
+      return getEventListeners(this.ownSignal, 'abort').length
+    } catch {
+      // Node.js cannot look into a signal of jsdom. The count decides only about a warning and a time to finish.
+      return 0
+    }
   }
 
   /** @internal As `signal`, but it does not count as a read. */

@@ -21,11 +21,13 @@ import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { noticedAbortOf, subscribeWhileHeld } from '../work/work-result.js'
-import { ANY_LOCK, LOCK } from './lock.js'
+import { ANY_LOCK, KAZOO_LOCK, LOCK } from './lock.js'
 import { fromCall, observableOf, warnOfUnfinished } from './run.js'
 
 /** The label of Curator's LeaderLatch. */
 const LATCH = '-latch-'
+/** A holder of a `ReadWriteLock` at the path keeps these waiting, and is no leader. */
+const CANDIDATES = [LOCK, KAZOO_LOCK, LATCH]
 
 const LEFT_RUNNING =
   'the function of lead has started work and returned, so the next process leads and starts it too. ' +
@@ -133,7 +135,7 @@ export function lead$<Work extends Observable<unknown>>(
 export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined>
 export function leader$(zk: AnyClient, path: string, ignored?: unknown): Observable<LineMember | undefined> {
   warnOfIgnored(internalsOf(zk), 'leader$', ignored)
-  return members$(zk, queueAt(checkedPath('leader$', path), LOCK)).pipe(
+  return members$(zk, queueAt(checkedPath('leader$', path), LOCK), CANDIDATES).pipe(
     map(({ holders }) => holders.slice(0, 1)),
     distinctUntilChanged(sameMembers),
     map(([leader]) => leader),

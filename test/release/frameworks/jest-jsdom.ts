@@ -5,7 +5,7 @@ import { install } from './projects.js'
 
 const WORKS = `
 const { start } = require('vivarium')
-const { Lock } = require('vivarium/recipes')
+const { Bus, Lock, lead } = require('vivarium/recipes')
 const member = {
   VIVARIUM_STORE: require('node:url').pathToFileURL('store').href,
   VIVARIUM_ADDRESS: '127.0.0.1',
@@ -15,6 +15,10 @@ test.each([{}, { VIVARIUM_DATA_DIR: 'data' }, member])('starts with %j', async e
   const zk = await start({ env })
   await new Lock(zk, '/lock').run(() => zk.create('/a', { n: 1 }))
   expect((await zk.get('/a')).value).toEqual({ n: 1 })
+  expect(await lead(zk, '/lead', () => 1)).toBe(1)
+  const bus = await Bus.open(zk, '/bus', { address: '127.0.0.1' })
+  await bus.serve('echo', (_, value) => value)
+  expect(await bus.request('echo', 'key', 'hello')).toBe('hello')
   await zk.close()
 }, 60_000)`
 const REFUSES = `test('refuses', () => expect(require('vivarium').start({ env: {} })).rejects.toThrow('jsdom'))`

@@ -411,6 +411,14 @@ describe('work that a function returns', () => {
       expect(began[1]! - began[0]!).to.be.above(5000)
     })
 
+    it('runs a list of queries that begin only when they are awaited', async () => {
+      const rows: number[] = []
+      // biome-ignore lint/suspicious/noThenProperty: as the query of an ORM
+      const query = (row: number) => ({ then: (resolve: (count: number) => void) => resolve(rows.push(row)) })
+      await ensemble.run(resultOf(queue.work(() => [1, 2].map(query), { timeout: 0 })))
+      expect(rows).to.deep.equal([1, 2])
+    })
+
     it('does not wait for a subject, a store or an actor', async () => {
       const subject = new BehaviorSubject(1)
       const actor = { subscribe: () => expect.fail('subscribed'), '@@observable': () => actor }

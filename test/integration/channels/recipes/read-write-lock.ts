@@ -1,7 +1,7 @@
 /** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Lock, lead, MultiLock, ReadWriteLock } from '../../../../lib/recipes/index.js'
+import { Lock, lead, leader$, MultiLock, ReadWriteLock } from '../../../../lib/recipes/index.js'
 import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { held, inOrder } from './contenders.js'
@@ -45,6 +45,7 @@ export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
     const zk = await bench.client(2)
     expect(await new Lock(zk, '/locks/rw').tryAcquire()).to.equal(undefined)
     expect(await bench.run(resultOf(lead(zk, '/locks/rw', () => 1, { timeout: 0 })))).to.equal('OPERATION_TIMEOUT')
+    expect(await bench.run(firstValueFrom(leader$(zk, '/locks/rw')))).to.equal(undefined)
     await reading.release()
   })
 

@@ -119,6 +119,26 @@ describe('a function of transact that returns before its work has ended', () => 
     expect([await world.stored('/a'), world.warnings]).to.deep.equal([1, []])
   })
 
+  it('writes nothing if one of the promises that the function has returned is rejected', async () => {
+    const take = async (view: View, path: string) => {
+      await add(view, path, -1)
+      if (path === '/b') throw new Error('sold out')
+    }
+    const call = world.zk.transact(view => PATHS.map(path => take(view, path)))
+    expect([(await rejectionOf(call)).message, await balances()]).to.deep.equal(['sold out', [100, 100, 100]])
+  })
+
+  it('commits late writes only after a timer, so that an unhandled rejection can end the process first', async () => {
+    const still = await stillWorld()
+    still.ensemble.create('/a', '1')
+    let isCommitted = false
+    const call = still.zk.transact(view => void view.get('/a').then(() => view.set('/a', '2')))
+    void call.then(() => (isCommitted = true), String)
+    for (const _ of upTo(20)) await new Promise(setImmediate)
+    expect(isCommitted).to.equal(false)
+    await closeWorld(still)
+  })
+
   it('fails its run if the only late read has lost the connection', async () => {
     const reads = new ViewReads(world.ensemble.clock)
     const error = new ZooKeeperError('CONNECTION_LOSS', 'during an election')
