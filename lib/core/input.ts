@@ -103,8 +103,14 @@ export type Input =
   | { readonly kind: 'snapshotAborted'; readonly op: OperationNumber }
   /** The host has sent on `link` every proposal up to and including `zxid` (of `sendHistory` or `sendSnapshot`). */
   | { readonly kind: 'syncStreamEnded'; readonly link: LinkId; readonly zxid: Zxid }
-  /** A storage effect failed, so the core cannot keep its promises. It answers with `stop`. */
-  | { readonly kind: 'storageFailed'; readonly code: ErrorCode; readonly reason: string }
+  /** A storage effect failed, so the core cannot keep its promises. It answers with `stop`, except in D16. */
+  | {
+      readonly kind: 'storageFailed'
+      readonly code: ErrorCode
+      readonly reason: string
+      /** Files of the data directory are missing. Later appends and checkpoints complete, but are not stored (D16). */
+      readonly isMissing?: true
+    }
   /** Free disk space has fallen below its minimum, or has recovered. While it is low, writes that need space fail. */
   | { readonly kind: 'storageSpace'; readonly low: boolean }
   /** Files of the data directory are gone, or are back. Meanwhile no restart would find what this peer logs (D16). */

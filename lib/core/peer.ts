@@ -42,6 +42,7 @@ import { type TieBreakClaim, tieBreakClaim, tieBreakList } from './tie-break.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
+import { LocalHealth } from './zab/local-health.js'
 import type { ZabEvents } from './zab/zab-events.js'
 import { ZabLog } from './zab/zab-log.js'
 
@@ -121,7 +122,8 @@ export class PeerCore {
     this.#reports = new TreeReports(outbox, initial.keepsHistory ? (initial.historyPaths ?? ['/']) : [])
     this.#checkpoints = new Checkpoints(outbox, this.#log, () => this.replica)
     this.#members = new MemberLists(config, { applied: () => this.#state.list, unapplied: () => this.#log.lists })
-    const parts = { self: peer, options, outbox, links: this.#links, log: this.#log, members: this.#members }
+    const health = new LocalHealth(options)
+    const parts = { self: peer, options, outbox, health, links: this.#links, log: this.#log, members: this.#members }
     const { lockId } = recovered
     this.#service = new Service({ random, access, lockId, state: this.#state, now: () => this.#now, ...parts })
     const floor = () => epochFloor(this.#epochs, parts, this.#now.wall)
@@ -363,18 +365,17 @@ export class PeerCore {
         this.#roles.leader?.onSyncStreamEnded(input.link, input.zxid)
         return
       case 'storageFailed':
+        if (input.isMissing && this.#roles.isOnlyVoter) return this.#roles.goOnInMemory()
         return this.#stop({ code: input.code, message: input.reason })
       case 'storageSpace':
+        this.#roles.health.spaceLow = input.low
+        return
       case 'storageMissing':
-        if (input.kind === 'storageSpace') this.#service.storageLow = input.low
-        else this.#service.storageMissing = this.#roles.health.diskMissing = input.missing
-        this.#roles.health.diskLow = this.#service.storageLow || this.#service.storageMissing
+        this.#roles.health.directoryMissing = input.missing
         return
       case 'heapSpace':
       case 'containerSpace':
-        this.#roles.health.onMemory(input)
-        this.#service.heapFull = this.#roles.health.isMemoryFull
-        return
+        return this.#roles.health.onMemory(input)
       case 'clientAttached':
         return this.#service.clients.attach(input.client, input.attachment, now)
       case 'clientDetached':

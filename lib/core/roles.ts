@@ -17,12 +17,13 @@ import type { Quorum } from './quorum/quorum.js'
 import { HandoverPause } from './zab/handover.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
-import { LocalHealth } from './zab/local-health.js'
+import type { LocalHealth } from './zab/local-health.js'
 import type { SessionAges } from './zab/session-ages.js'
 import type { ZabEvents } from './zab/zab-events.js'
 
 interface RolesDependencies extends CandidacyDependencies {
   readonly events: ZabEvents
+  readonly health: LocalHealth
   readonly sessionAges: SessionAges
   readonly requests: WaitingRequests
 }
@@ -43,12 +44,14 @@ export class Roles {
   #learner: Learner | undefined
   /** LEARNERINFO that came before this peer finished its own election, or that waits until it is established. */
   readonly #earlyLearners = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
+  /** The storage has failed, so no restart finds what this peer commits (D16). */
+  #isInMemory = false
 
   constructor(deps: RolesDependencies) {
     this.#deps = deps
     this.#quorum = deps.members.quorum
     this.leadsUntil = deps.options.needsLease ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
-    this.health = new LocalHealth(deps.options)
+    this.health = deps.health
     this.handoverPause = new HandoverPause(deps.options.tickMs)
     this.#elector = new Elector({
       ...deps,
@@ -104,6 +107,24 @@ export class Roles {
   /** The linked voters that need this peer's help to sync, before the others have a quorum without it. */
   get neededBy(): readonly PeerId[] {
     return this.candidacy.neededBy(this.#established)
+  }
+
+  /** This peer leads and serves, no other has a vote, and no change of the members is in flight. */
+  get isOnlyVoter(): boolean {
+    const { self, members, log } = this.#deps
+    const { voters } = members.quorum
+    return this.#leader?.caughtUp === true && voters.size === 1 && voters.has(self) && log.lists.length === 0
+  }
+
+  /**
+   * The only voter goes on without its storage, so that a backup works (D16). Its observers get nothing more, because
+   * a restart from its directory would contradict that. No further role begins, because it cannot save an epoch.
+   */
+  goOnInMemory(): void {
+    this.#isInMemory = true
+    const reason = 'the storage of the only voter has failed'
+    this.#deps.outbox.report('warn', `${reason}: until a restart it serves only reads and backups, and no observer`)
+    for (const learner of [...this.#leader!.learners.values()]) this.#leader!.drop(learner, reason)
   }
 
   /** Bytes of this peer arrive, and make no message yet. */
@@ -260,7 +281,6 @@ export class Roles {
         },
         reconfigurable: this.candidacy.reconfigurable,
         handoverPause: this.handoverPause,
-        health: this.health,
         leadsUntil: () => this.leadsUntil,
         firstStart: this.candidacy.isFirstStart(),
         isUnsynced: voter => this.#elector.heard.get(voter)?.unsynced === true,
@@ -328,9 +348,10 @@ export class Roles {
   /**
    * The winner of a campaign is established with the voters that have elected it. Any other may have a newer log, which
    * would end the discovery, although the quorum shows that its extra entries are not committed.
+   * A leader without its storage admits no learner at all.
    */
   #defers(peer: PeerId): boolean {
-    return this.#leader?.established === false && this.#elector.hasWonWithout(peer)
+    return this.#isInMemory || (this.#leader?.established === false && this.#elector.hasWonWithout(peer))
   }
 
   #admit(leader: Leader, now: number): void {

@@ -18,6 +18,7 @@ import type { LinkTable } from './link-table.js'
 import type { Applied } from './operations/apply-txn.js'
 import { growsTree } from './operations/growth.js'
 import type { LeaderMembers } from './operations/operation.js'
+import { writesZnodes } from './operations/operations.js'
 import type { Outbox } from './outbox.js'
 import { ForwardStage } from './pipeline/forward.js'
 import { type LeaderAnswers, LeaderRequests } from './pipeline/leader/leader-requests.js'
@@ -29,6 +30,7 @@ import { quorumOf } from './quorum/quorum.js'
 import type { StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import type { Leader } from './zab/leader.js'
+import type { LocalHealth } from './zab/local-health.js'
 import { SessionAges } from './zab/session-ages.js'
 import type { ZabLog } from './zab/zab-log.js'
 
@@ -42,6 +44,7 @@ interface ServiceDependencies {
   readonly log: ZabLog
   readonly state: StateMachine
   readonly members: MemberLists
+  readonly health: LocalHealth
   readonly lockId?: Uint8Array | undefined
   /** The time of the current step. */
   readonly now: () => Now
@@ -50,12 +53,6 @@ interface ServiceDependencies {
 export class Service {
   readonly clients: RequestPipeline
   readonly sessionAges = new SessionAges()
-  /** Disk space is low, so requests that need more are refused. */
-  storageLow = false
-  /** The data directory is missing. That counts as low space, and a single voter also refuses deletes. */
-  storageMissing = false
-  /** The heap or the container is nearly full, so requests that grow the tree are refused. */
-  heapFull = false
   /** Set while this peer leads and serves. */
   leaderRequests: LeaderRequests | undefined
   readonly #deps: ServiceDependencies
@@ -73,12 +70,19 @@ export class Service {
     state.ages.noteClock(deps.now())
   }
 
-  readonly #isLowFor = (request: Request): boolean =>
-    this.storageLow || this.storageMissing || (this.heapFull && growsTree(request, this.#deps.state.replica.tree))
+  /** A low disk refuses the requests that need space, and a full memory those that grow the tree. */
+  readonly #isLowFor = (request: Request): boolean => {
+    const { health, state } = this.#deps
+    return health.diskLow || (health.isMemoryFull && growsTree(request, state.replica.tree))
+  }
 
   /** Beside other voters, deletes go on: a recipe does not repeat a refused release, and its lock would stay taken. */
   readonly #losesWrites = (): boolean =>
-    this.storageMissing && (this.#leader?.quorum.isQuorum([this.#deps.self]) ?? false)
+    this.#deps.health.directoryMissing && (this.#leader?.quorum.isQuorum([this.#deps.self]) ?? false)
+
+  /** Logging a member list needs the directory. It would also give a voter to a leader that goes on in memory. */
+  readonly #lacksDirectoryFor = (request: Request): boolean =>
+    request.kind === 'reconfig' ? this.#deps.health.directoryMissing : this.#losesWrites() && writesZnodes(request)
 
   /** This peer leads and is a quorum by itself: no other peer can have ended a session. */
   get #isAlone(): boolean {
@@ -102,7 +106,7 @@ export class Service {
         answers: this.#answers(leader),
         spans: new TracedRequests({ self, now, put: effect => outbox.put(effect) }),
         storageLow: this.#isLowFor,
-        losesWrites: this.#losesWrites,
+        lacksDirectoryFor: this.#lacksDirectoryFor,
         ages: state.ages,
         takesOver: this.#hasServed,
         lowestProtocol: () => links.lowestProtocol(members.inForce.members),

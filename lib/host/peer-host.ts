@@ -231,9 +231,8 @@ export class PeerHost implements StatusSource, FleetHost {
   }
 
   /** The same as chunks of bytes. */
-  async snapshot(): Promise<SnapshotReader> {
-    await this.parts.checkpointer.take()
-    return this.parts.checkpointReads.readSnapshot()
+  snapshot(): Promise<SnapshotReader> {
+    return this.parts.checkpointReads.readCurrent()
   }
 
   push(input: Input): void {

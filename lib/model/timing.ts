@@ -50,6 +50,18 @@ export const UNNEEDED_LINK_MS = above(2000, REDIAL_MS_MAX)
 /** A first election waits this long for further voters. Their links may need a late dial, and one more. */
 export const FIRST_ELECTION_WAIT_MS = above(5000, REVERSE_DIAL_MS + REDIAL_MS_MAX)
 
+// The data directory
+
+/** A peer measures its free space, and checks its log's own file, at this interval. An idle one may be 200 ms late. */
+export const DISK_POLL_MS = 1000
+/** A check of all files costs a third of an idle peer's CPU time, so only each third poll makes one. */
+export const FULL_CHECK_MS = 3 * DISK_POLL_MS
+/**
+ * A learner without its directory logs new data for this long. If all directories are deleted together, the leader has
+ * noticed by then, also with late polls. Otherwise all learners would stop, and no quorum would be left for a backup.
+ */
+export const LEARNER_GRACE_MS = above(5000, FULL_CHECK_MS + DISK_POLL_MS)
+
 // Joining
 
 /** A join request and its response use one new connection, and have its deadline. */

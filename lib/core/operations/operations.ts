@@ -3,7 +3,7 @@
  * The pipeline routes requests by `isRead`.
  */
 import type { MultiStep, ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
-import type { Txn } from '../../model/messages/txn.js'
+import type { StepTxn, Txn } from '../../model/messages/txn.js'
 import type {
   Answer,
   AppliedOperation,
@@ -94,12 +94,13 @@ export function answerRead(request: ReadRequest, context: ReadContext): Answer {
 }
 
 /**
- * Whether the request can grow the tree, and so is refused while disk space is low. Deletes and sessions still work,
- * so clients can release locks, connect and read.
+ * Whether the request or its txn can grow the tree, and so is refused while disk space is low. Deletes and sessions
+ * still work, so clients can release locks, connect and read.
  */
-export function needsSpace(request: Request): boolean {
-  if (request.kind === 'multi') return request.steps.some(needsSpace) && !leavesNothing(request.steps)
-  const operation = operations[request.kind]
+export function needsSpace(write: Request | Txn): boolean {
+  if (write.kind === 'error') return false
+  if (write.kind === 'multi') return write.steps.some(needsSpace) && !leavesNothing(write.steps)
+  const operation = operations[write.kind]
   return operation.kind === 'write' && operation.needsSpace
 }
 
@@ -111,9 +112,11 @@ export function writesZnodes(request: Request): boolean {
 }
 
 /** The steps write no data, and only to the znode that the last one deletes. So they cost as much as a few deletes. */
-function leavesNothing(steps: readonly MultiStep[]): boolean {
+function leavesNothing(steps: readonly (MultiStep | StepTxn)[]): boolean {
   const last = steps.at(-1)
   if (last?.kind !== 'delete') return false
-  const isSequential = (step: MultiStep) => step.kind === 'create' && step.mode.sequential
-  return steps.every(step => step.path === last.path && !isSequential(step) && !('data' in step && step.data?.length))
+  return steps.every(step => {
+    const isSequential = 'mode' in step && step.mode.sequential
+    return 'path' in step && step.path === last.path && !isSequential && !('data' in step && step.data?.length)
+  })
 }

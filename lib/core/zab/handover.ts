@@ -127,7 +127,7 @@ export class Handover {
     const isLow = this.#health.refusesWrites
     const isCalmer = (other: ProbeAck) => stalledMs - RATIO_MIN * other.stalledMs >= STALLS_MIN * slowLeaderMs
     if (!this.#quorumReports(other => !other.diskLow && (isLow || (slowLeaderMs > 0 && isCalmer(other))))) return
-    const ofDisk = this.#health.diskMissing ? 'data directory is missing' : 'disk is low'
+    const ofDisk = this.#health.directoryMissing ? 'data directory is missing' : 'disk is low'
     const reason = isLow
       ? `it hands over: its ${this.#health.diskLow ? ofDisk : 'memory is full'}, and a quorum of the others has room`
       : `it hands over: it has lately stalled for ${stalledMs} ms, and a quorum of the others much less`

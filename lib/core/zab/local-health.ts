@@ -9,9 +9,9 @@ import { DecayingTime } from './decaying-time.js'
 const STALL_MS_MAX = 500
 
 export class LocalHealth {
-  /** Free disk space is below its minimum, or the data directory is missing. */
-  diskLow = false
-  diskMissing = false
+  /** Free disk space is below its minimum. */
+  spaceLow = false
+  directoryMissing = false
   #heap: MemoryLevel = 'ample'
   #container: MemoryLevel = 'ample'
   /** The hosts exchange these. In the one flag of PROBEACK, a large tree would look like a low disk. */
@@ -34,6 +34,11 @@ export class LocalHealth {
 
   onLinked(peer: PeerId): void {
     this.#otherContainers.delete(peer)
+  }
+
+  /** A missing directory counts as low space. */
+  get diskLow(): boolean {
+    return this.spaceLow || this.directoryMissing
   }
 
   get isMemoryFull(): boolean {

@@ -12,6 +12,7 @@ import type { Logger } from '../../platform/logger.js'
 import { chunksOfSorted } from '../../storage/snapshot-chunks.js'
 import type { SnapshotReader, Storage } from '../../storage/storage.js'
 import type { RecentEvents } from '../status/recent-events.js'
+import type { DirectoryWatch } from './directory-watch.js'
 import { SnapshotCheck } from './snapshot-check.js'
 import { storageFailed } from './storage-failure.js'
 
@@ -24,8 +25,7 @@ export class DamagedCheckpoint extends ZooKeeperError {}
 interface CheckpointReadsDependencies {
   readonly storage: Pick<Storage, 'readSnapshot'>
   readonly inMemory: boolean
-  /** Files of the data directory are missing, so only the tree in memory is whole (D16). */
-  readonly isMissing?: () => boolean
+  readonly directory?: Pick<DirectoryWatch, 'check' | 'isMissing'> | undefined
   readonly replica: () => Replica
   /** Resolves when the current state, or a later one, is durable. */
   readonly checkpoint: () => Promise<void>
@@ -49,16 +49,27 @@ export class CheckpointReads {
    * @param checksItself the reader compares the digest too, and gets no such error
    */
   async readSnapshot({ checksItself = false } = {}): Promise<SnapshotReader> {
-    const { storage, inMemory, isMissing, input } = this.#dependencies
+    const { storage, inMemory, input } = this.#dependencies
     if (inMemory) return storage.readSnapshot()
     const tree = this.#tree
-    const reader = await (tree.isDamaged || isMissing?.() ? this.#fromMemory() : this.#fromDisk(checksItself))
+    const reader = await (tree.isDamaged ? this.#fromMemoryOnceDurable() : this.#fromDisk(checksItself))
     const close = (): Promise<void> => {
       // The repair interrupts this peer's clients, so it waits for the end of the read.
       if (tree.isDamaged && tree === this.#tree) input({ kind: 'checkpointDamaged' })
       return reader.close()
     }
     return { ...reader, close }
+  }
+
+  /**
+   * The current state, or a slightly later one. While files of the data directory are missing, it comes from memory
+   * without a checkpoint, which could fail the storage (D16).
+   */
+  async readCurrent(options?: { checksItself?: boolean }): Promise<SnapshotReader> {
+    const { directory, checkpoint } = this.#dependencies
+    if (directory !== undefined) await directory.check()
+    if (!directory?.isMissing) await checkpoint()
+    return directory?.isMissing ? this.#fromMemory() : this.readSnapshot(options)
   }
 
   snapshotInstalled(): void {
@@ -103,12 +114,17 @@ export class CheckpointReads {
     if (!checksItself) throw new DamagedCheckpoint('DATA_CORRUPT', `${DAMAGED}. Try again`)
   }
 
-  async #fromMemory(): Promise<SnapshotReader> {
-    const { replica, checkpoint, clock } = this.#dependencies
+  /** The log that follows a SNAP is read from disk, so the durable log must reach this state (Z30). */
+  async #fromMemoryOnceDurable(): Promise<SnapshotReader> {
+    const reader = this.#fromMemory()
+    await this.#dependencies.checkpoint()
+    return reader
+  }
+
+  #fromMemory(): SnapshotReader {
+    const { replica, clock } = this.#dependencies
     const { zxid, time, digest, tree, sessions } = replica()
     const [znodes, records] = [tree.freeze(), [...sessions.all()]]
-    // The log that follows a SNAP is read from disk, so the durable log must reach this state (Z30).
-    await checkpoint()
     async function* read(): AsyncGenerator<Uint8Array, void> {
       for await (const chunk of chunksOfSorted(znodes, records)) {
         yield chunk

@@ -16,6 +16,7 @@ import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ZnodeHistoryService } from '../feeds/znode-history.js'
 import { DamagedCheckpoint } from './checkpoint-reads.js'
+import type { DirectoryWatch } from './directory-watch.js'
 import type { LogBudget } from './log-budget.js'
 import { storageFailed } from './storage-failure.js'
 
@@ -27,6 +28,7 @@ const PART_BYTES = 256 * 1024
 interface LogSenderDependencies {
   readonly znodeHistory?: Pick<ZnodeHistoryService, 'image'> | undefined
   readonly storage: Pick<Storage, 'readHistory' | 'readSnapshot'>
+  readonly directory?: Pick<DirectoryWatch, 'storageFailed'> | undefined
   /** False when the caller should wait for `drained`. */
   readonly send: (link: LinkId, message: PeerMessage) => boolean
   /** Resolves when the link has room again, or has closed. */
@@ -89,7 +91,11 @@ export class LogSender {
         if (wanted) this.#dependencies.disconnect(link, 'the snapshot for it was damaged, and it gets another one')
         return
       }
-      this.#dependencies.input(storageFailed(error))
+      const { directory, input } = this.#dependencies
+      const stop = () => input(storageFailed(error))
+      // The core may go on without its directory, and then closes this link (D16).
+      if (directory === undefined) stop()
+      else await directory.storageFailed(error).catch(stop)
     } finally {
       ended?.()
     }

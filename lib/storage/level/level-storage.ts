@@ -135,10 +135,11 @@ export class LevelStorage implements WatchedStorage {
 
   async saveNote(name: NoteName, text: string): Promise<void> {
     if (this.#state !== 'new') this.#requireOpen()
-    // `saveNote` would create a deleted directory again, or write into that of another peer.
-    const missing = this.#state === 'open' ? await this.findMissing('all').catch(() => this.#missing) : undefined
+    const isOpen = this.#state === 'open'
+    // The directory at this path may belong to another peer by now.
+    const missing = isOpen ? await this.findMissing('all').catch(() => this.#missing) : undefined
     if (missing !== undefined) throw new ZooKeeperError('STORAGE_FAILED', missing)
-    return this.#track(saveNote(this.#location, name, text))
+    return this.#track(saveNote(this.#location, name, text, isOpen))
   }
 
   checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
@@ -254,8 +255,11 @@ export class LevelStorage implements WatchedStorage {
 
   async #findMissing(files: 'log' | 'all'): Promise<string | undefined> {
     if (files === 'log' && this.#missing === undefined && (await this.#files!.hasLogFile())) return this.#missing
+    const wasMissing = this.#missing !== undefined
     const found = await this.#files!.find()
     if (this.#missing !== undefined && this.#failStop.failed) return this.#missing
+    // Checks overlap. One that began before files were missing does not show that they are back.
+    if (found === undefined && !wasMissing) return this.#missing
     this.#missing = found && `${found.file} ${found.isReplaced ? 'was replaced' : 'is missing'}`
     if (found?.isReplaced) this.#failStop.fail('checking the data directory', new Error(this.#missing))
     return this.#missing

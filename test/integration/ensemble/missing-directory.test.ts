@@ -31,7 +31,7 @@ import { TestEnsemble } from '../../support/test-ensemble.js'
 import { eventually, until } from '../../support/until.js'
 
 /** The times that the manual states. */
-const [WINDOW_MS, POLL_MS, GRACE_MS] = [100, 1000, 2000]
+const [WINDOW_MS, POLL_MS, GRACE_MS] = [100, 1000, 5000]
 
 const remove = (path: string) => rmSync(path, { recursive: true, force: true, maxRetries: 5 })
 const causeOf = (peer: Pick<Peer, 'health'>) => peer.health().causes.find(({ code }) => code === 'disk-failed')
@@ -180,6 +180,22 @@ describe('D16: a peer whose data directory goes missing', function () {
     await zk.create('/a', 'kept')
     await peer.close()
     expect((await (await clientOf(await open())).get('/a')).value).to.equal('kept')
+  })
+
+  it('refuses writes until a restart if LevelDB has failed before the directory is moved back', async () => {
+    const peer = await open()
+    const zk = await clientOf(peer)
+    await zk.create('/a', 'kept')
+    // LevelDB needs a new file for the write that follows 4 MiB.
+    for (let n = 0; n < 9; n++) await zk.create(`/n${n}`, 'x'.repeat(500_000))
+    moveAway(dataDir)
+    await backupOf(peer)
+    expect(log.has('warn', 'the storage of the only voter has failed')).to.equal(true)
+    renameSync(`${dataDir}.moved`, dataDir)
+    expect((await znodesIn(await backupOf(peer))).has('/a')).to.equal(true)
+    await refused(() => zk.create('/b'), 'STORAGE_LOW', 'not-applied')
+    await peer.close()
+    await (await clientOf(await open())).set('/a', 'again')
   })
 
   it('changes nothing in the directory of another peer that has taken its path', async () => {
@@ -339,21 +355,34 @@ describe('D16: three members, and data directories that are deleted', function (
     expect(peer(victim).status.state).to.equal('failed')
   })
 
-  for (const bytes of [10, 200_000]) {
-    it(`if all are deleted under writes of ${bytes} bytes, backups work, and restarts in turn keep the data`, async () => {
-      const writes = load(await ensemble.client(ensemble.followers[0]!), bytes)
-      await writes.running()
-      removeOf(1, 2, 3)
-      await writes.ended
-      for (const id of [1, 2, 3]) await noticed(peer(id))
-      const lacking = (has: (path: string) => unknown) => [...writes.acknowledged.keys()].filter(path => !has(path))
-      for (const id of [1, 2, 3]) {
-        const znodes = await znodesIn(await backupOf(peer(id)))
-        expect(lacking(path => znodes.has(path))).to.deep.equal([])
-      }
-      for (const id of [...ensemble.followers, ensemble.leader]) await restart(id)
-      await (await ensemble.client(1)).create('/after')
-      expect(lacking(path => peer(1).view.get(path))).to.deep.equal([])
-    })
-  }
+  it('a follower stops if LevelDB fails while its directory is away, and no acknowledged write is lost', async () => {
+    const { leader } = ensemble
+    const [victim, third] = ensemble.followers as [number, number]
+    const zk = await ensemble.client(leader)
+    await ensemble.close(third)
+    const acknowledged: string[] = []
+    const write = (path: string, bytes: number) =>
+      zk.create(path, 'x'.repeat(bytes), { timeout: 2000 }).then(() => acknowledged.push(path), String)
+    moveAway(options(victim).dataDir)
+    // LevelDB needs a new file after 4 MiB.
+    for (let n = 0; n < 12 && acknowledged.length === n; n++) await write(`/n${n}`, 500_000)
+    renameSync(`${options(victim).dataDir}.moved`, options(victim).dataDir)
+    expect(peer(victim).status.state).to.equal('failed')
+    expect(causeOf(peer(victim))!.message).to.include('deleted or moved')
+    for (const id of [leader, victim]) await ensemble.close(id)
+    await Promise.all([victim, third].map(async id => (await ensemble.open(id, options(id))).serving()))
+    expect(acknowledged).not.to.deep.equal([])
+    expect(acknowledged.filter(path => peer(third).view.get(path) === undefined)).to.deep.equal([])
+  })
+
+  it('if all are deleted under writes, each gives backups with all acknowledged writes', async () => {
+    const writes = load(await ensemble.client(ensemble.followers[0]!), 10)
+    await writes.running()
+    removeOf(1, 2, 3)
+    await writes.ended
+    for (const id of [1, 2, 3, 1, 2, 3]) {
+      const znodes = await znodesIn(await backupOf(peer(id)))
+      expect([...writes.acknowledged.keys()].filter(path => !znodes.has(path))).to.deep.equal([])
+    }
+  })
 })

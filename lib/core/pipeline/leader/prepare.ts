@@ -16,7 +16,7 @@ import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 import type { LeaderMembers, Requester } from '../../operations/operation.js'
-import { needsSpace, writesZnodes } from '../../operations/operations.js'
+import { needsSpace } from '../../operations/operations.js'
 import { Preparation } from '../../operations/preparation.js'
 import { beginChange, endChange } from '../../operations/writes/reconfig.js'
 import type { Outbox } from '../../outbox.js'
@@ -43,8 +43,8 @@ export interface PrepareDependencies {
   readonly access: Access
   readonly members: LeaderMembers
   readonly storageLow: (request: ForwardedRequest['request']) => boolean
-  /** This peer is the only voter, and its data directory is missing. */
-  readonly losesWrites: () => boolean
+  /** The data directory is missing, which refuses this request even if it needs no space (D16). */
+  readonly lacksDirectoryFor: (request: ForwardedRequest['request']) => boolean
   /** The protocol that every member understands. Txns contain nothing newer. */
   readonly lowestProtocol: () => number
 }
@@ -63,7 +63,7 @@ export class PrepareStage {
   readonly #clock: TxnClock
   readonly #quotaWarnings = new RateLimit(QUOTA_WARNINGS_APART_MS)
   readonly #storageLow: (request: ForwardedRequest['request']) => boolean
-  readonly #losesWrites: () => boolean
+  readonly #lacksDirectoryFor: (request: ForwardedRequest['request']) => boolean
   readonly #auditWrites: boolean
 
   constructor(deps: PrepareDependencies, now: Now) {
@@ -72,7 +72,7 @@ export class PrepareStage {
     this.#outbox = outbox
     this.#replica = replica
     this.#storageLow = deps.storageLow
-    this.#losesWrites = deps.losesWrites
+    this.#lacksDirectoryFor = deps.lacksDirectoryFor
     this.#auditWrites = options.auditWrites
     const { dataBytesMax, extendedTypesEnabled, enforceQuota, standaloneEnabled } = options
     // A reconfig may remove the older member, so it has a rule of its own: `mayLog`.
@@ -105,7 +105,7 @@ export class PrepareStage {
   /** Why this request gets no zxid. */
   refusal(from: PeerId, { session, request }: ForwardedRequest): RefusalCode | undefined {
     if (!this.ownedBy(from, session)) return 'SESSION_MOVED'
-    if (this.#losesWrites() && writesZnodes(request)) return 'STORAGE_LOW'
+    if (this.#lacksDirectoryFor(request)) return 'STORAGE_LOW'
     return this.#storageLow(request) && needsSpace(request) ? 'STORAGE_LOW' : undefined
   }
 

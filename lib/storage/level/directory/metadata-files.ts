@@ -26,10 +26,13 @@ export async function readNote(dataDir: string, name: NoteName): Promise<string 
   }
 }
 
-/** Creates `dataDir` if it is missing. Rejects with STORAGE_FAILED, or with DATA_CORRUPT if it holds foreign files. */
-export async function saveNote(dataDir: string, name: NoteName, text: string): Promise<void> {
+/**
+ * Creates `dataDir` if it is missing. Rejects with STORAGE_FAILED, or with DATA_CORRUPT if it holds foreign files.
+ * @param isOpen `dataDir` is the directory of an open store, and is not created again
+ */
+export async function saveNote(dataDir: string, name: NoteName, text: string, isOpen = false): Promise<void> {
   try {
-    const { location } = await ownDirectory(dataDir, () => undefined)
+    const location = isOpen ? dataDir : (await ownDirectory(dataDir, () => undefined)).location
     await writeAtomically(fileOf(location, name), Buffer.from(withChecksum(text)))
   } catch (error) {
     throw asStorageError(`saving ${fileOf(dataDir, name)}`, error)

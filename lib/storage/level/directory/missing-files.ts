@@ -2,7 +2,8 @@
  * Notices that the files of an open store were deleted, moved or replaced (D16). POSIX lets the store write on into
  * files that no restart would find.
  * - It looks only at what the next start needs. Locks, LevelDB's LOG and the znode history do not count.
- * - Only ENOENT and ENOTDIR mean that a file is missing. Any other error is thrown, because it says nothing.
+ * - Only ENOENT and ENOTDIR mean that a file is missing. Any other error says nothing, and is thrown unless
+ *   another file is missing.
  */
 import type { BigIntStats } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
@@ -43,22 +44,21 @@ export class MissingFiles {
 
   async #look(): Promise<MissingFile | undefined> {
     const identity = path.join(this.#location, 'identity')
-    const found = await Promise.all([
+    const results = await Promise.allSettled([
       this.#compare(path.join(this.#location, 'mark')),
       stat(identity)
         .then(undefined, unlessGone)
         .then(stats => (stats ? undefined : gone(identity))),
       ...[this.#log, this.#tree].map(database => this.#lookInto(database)),
     ])
-    return found.find(each => each?.isReplaced) ?? found.find(each => each !== undefined)
+    const found = results.flatMap(result => (result.status === 'fulfilled' && result.value) || [])
+    if (found.length === 0) for (const result of results) if (result.status === 'rejected') throw result.reason
+    return found.find(each => each.isReplaced) ?? found[0]
   }
 
   async #lookInto(database: Database): Promise<MissingFile | undefined> {
     const [oldest, before] = [database.writeAheadNumber, tablesOf(database)]
-    const [listed, written] = await Promise.all([
-      readdir(database.location).catch(unlessGone),
-      this.#compare(writeAheadFileOf(database)),
-    ])
+    const [listed, written] = await Promise.all([list(database.location), this.#compare(writeAheadFileOf(database))])
     if (listed === undefined) return gone(database.location)
     if (written?.isReplaced) return written
     if (!listed.some(name => name.endsWith('.log') && numberOf(name) >= oldest)) return written
@@ -77,6 +77,13 @@ export class MissingFiles {
     const isReplaced = stats.ino !== first.stats.ino && stats.birthtimeNs !== first.stats.birthtimeNs
     return isReplaced ? { file, isReplaced } : undefined
   }
+}
+
+/** Undefined if the folder is gone. Without a free file descriptor, only `stat` can tell that. */
+function list(folder: string): Promise<string[] | undefined> {
+  return readdir(folder)
+    .catch(error => stat(folder).then(() => Promise.reject(error)))
+    .catch(unlessGone)
 }
 
 function gone(file: string): MissingFile {

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import type { Input } from '../../../../lib/core/input.js'
-import { DISK_POLL_MS, DiskSpace } from '../../../../lib/host/log/disk-space.js'
+import { DiskSpace } from '../../../../lib/host/log/disk-space.js'
+import { DISK_POLL_MS } from '../../../../lib/model/timing.js'
 import { settled, VirtualClock } from '../../../support/virtual-clock.js'
 
 describe('disk space', () => {

@@ -32,7 +32,7 @@ class World {
   /** Undefined when this epoch has no zxids left. */
   next: (() => Zxid | undefined) | undefined
   storageLow = false
-  losesWrites = false
+  lacksDirectory = false
   lowestProtocol = PROTOCOL_HIGHEST
   readonly requests: LeaderRequests
 
@@ -65,7 +65,7 @@ class World {
       access,
       options: protocolOptions(),
       storageLow: () => world.storageLow,
-      losesWrites: () => world.losesWrites,
+      lacksDirectoryFor: () => world.lacksDirectory,
       spans: new TracedRequests({ self: here, now: () => now, put: effect => void world.spans.push(effect) }),
       ages: new LifetimeAges(replica.tree, 0),
       takesOver: false,
@@ -141,11 +141,11 @@ describe("leader's requests", () => {
     expect(world.proposals.length).to.equal(2)
   })
 
-  it('D16: refuses deletes too, but takes sessions, while the only data directory is missing', () => {
+  it('D16: refuses what needs the missing data directory, even a delete', () => {
     const world = new World()
-    world.losesWrites = true
     world.createSession()
     world.apply()
+    world.lacksDirectory = true
     world.ask(there, 1, remove)
     expect(world.answers).to.deep.equal([[there, { kind: 'refused', session, cxid: 1, code: 'STORAGE_LOW' }]])
   })

@@ -1,0 +1,80 @@
+/**
+ * The writes of a peer whose data directory may go missing (D16).
+ * - Everything goes to the storage for as long as that works. So a directory that is moved back is complete.
+ * - If the storage fails while files are missing, the core learns that before any completion. It stops, unless this
+ *   peer is the only voter. That one drops its appends and checkpoints, because a backup needs the txn of a session.
+ * - An epoch or a truncation always needs the storage.
+ * - A learner stops rather than acknowledge new data. Its leader has taken that write, so it has its directory.
+ */
+import { needsSpace } from '../../core/operations/operations.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/txn.js'
+import { LEARNER_GRACE_MS } from '../../model/timing.js'
+import type { ReplicaChanges } from '../../model/tree/replica-image.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import type { Storage } from '../../storage/storage.js'
+import type { SteppedCore } from '../stepped-core.js'
+import type { DirectoryWatch } from './directory-watch.js'
+
+type Calls = 'append' | 'truncate' | 'saveEpochs' | 'checkpoint'
+/** What the log writer and the checkpointer call. */
+export type LogStorage = Pick<Storage, Calls | 'logBytesSinceCheckpoint' | 'endRepair' | 'reclaimSpace'>
+
+export class WatchedLog implements LogStorage {
+  readonly #storage: LogStorage
+  readonly #watch: DirectoryWatch
+  readonly #core: Pick<SteppedCore, 'status'>
+
+  constructor(storage: LogStorage, watch: DirectoryWatch, core: Pick<SteppedCore, 'status'>) {
+    this.#storage = storage
+    this.#watch = watch
+    this.#core = core
+  }
+
+  async append(proposals: readonly Proposal[]): Promise<void> {
+    const watch = this.#watch
+    const isLate = watch.missingMs >= LEARNER_GRACE_MS && this.#core.status.role !== 'leading'
+    if (isLate && proposals.some(({ txn }) => needsSpace(txn))) throw watch.failure()
+    // Both wait in libuv's pool at the same time.
+    const checking = watch.checkForAppend()
+    try {
+      await this.#storage.append(proposals)
+    } catch (error) {
+      await watch.storageFailed(error)
+    }
+    if (checking !== undefined) await checking
+  }
+
+  checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
+    return this.#storage.checkpoint(changes).catch(async error => {
+      await this.#watch.storageFailed(error)
+      return { base: ZERO }
+    })
+  }
+
+  /** Zero while files are missing, so that no checkpoint is due. It would need new files, and fail the storage. */
+  logBytesSinceCheckpoint(): number {
+    return this.#watch.isMissing ? 0 : this.#storage.logBytesSinceCheckpoint()
+  }
+
+  truncate(after: Zxid): Promise<void> {
+    return this.#storage.truncate(after).catch(this.#rethrow)
+  }
+
+  saveEpochs(epochs: Epochs): Promise<void> {
+    return this.#storage.saveEpochs(epochs).catch(this.#rethrow)
+  }
+
+  async endRepair(): Promise<void> {
+    await this.#storage.endRepair?.()
+  }
+
+  reclaimSpace(): void {
+    this.#storage.reclaimSpace?.()
+  }
+
+  readonly #rethrow = async (error: unknown): Promise<never> => {
+    await this.#watch.storageFailed(error)
+    throw this.#watch.failure()
+  }
+}
