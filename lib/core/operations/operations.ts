@@ -108,7 +108,8 @@ const OF_TREE: ReadonlySet<Request['kind']> = new Set(['create', 'delete', 'setD
 
 /** Whether the request is a client's write of znodes, and not one of a session or of the members. */
 export function writesZnodes(request: Request): boolean {
-  return OF_TREE.has(request.kind)
+  // A network client needs an empty multi to resume its session.
+  return request.kind === 'multi' ? request.steps.length > 0 : OF_TREE.has(request.kind)
 }
 
 /** The steps write no data, and only to the znode that the last one deletes. So they cost as much as a few deletes. */

@@ -20,7 +20,8 @@ export const APPEND_CHECK_MS = 100
 const POLLS_PER_FULL_CHECK = FULL_CHECK_MS / DISK_POLL_MS
 
 const NEXT =
-  'Take a backup before this peer stops, unless other members have the data. Then start it with an empty directory'
+  'If other members have the data, start this peer with an empty directory. Otherwise take a backup before it stops, ' +
+  'and restore that'
 
 interface DirectoryWatchDependencies {
   readonly storage: Pick<WatchedStorage, 'findMissing'>

@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect } from 'chai'
 import type * as Library from '../../../lib/index.js'
-import { type Client, Peer, type PeerOptions, text } from '../../../lib/index.js'
+import { type Client, connect, Peer, type PeerOptions, text } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { builtEntry, root } from '../../support/built.js'
 import { onBuild } from '../../support/children.js'
@@ -78,6 +78,18 @@ describe('D16: a peer whose data directory goes missing', function () {
     log = new Heard()
   })
   afterEach(() => Promise.all(peers.splice(0).map(peer => peer.close())))
+
+  it('takes the empty write by which a network client resumes its session, and serves its reads', async () => {
+    const peer = await open({ dataDir, clientPort: { host: '127.0.0.1', port: 0 } })
+    await using zk = await connect(`127.0.0.1:${peer.clientPort!.port}`, { codec: text, sessionTimeoutMs: 40_000 })
+    await zk.create('/a', 'kept')
+    remove(dataDir)
+    await noticed(peer)
+    // This is what the client sends first on its next connection.
+    await (await clientOf(peer)).multi([])
+    await refused(zk.set('/a', 'lost'), 'QUOTA_EXCEEDED')
+    expect((await zk.get('/a')).value).to.equal('kept')
+  })
 
   const mistakes: Record<string, (dataDir: string) => void> = {
     'is deleted': remove,
