@@ -25,7 +25,7 @@ import { isReportFrame } from '../../platform/transport/report-frame.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { KnownMembers, type KnownMembersDependencies, type ListStatus } from './known-members.js'
+import { entriesIn, KnownMembers, type KnownMembersDependencies, type ListStatus } from './known-members.js'
 import { Link } from './link.js'
 import { type LastError, type LinkError, lastErrorOf, refusalOf } from './link-errors.js'
 import type { HandshakeResult, JoinRequestHandler } from './link-handshake.js'
@@ -182,8 +182,18 @@ export class Links {
     this.#closed = true
     this.#cancelReview?.()
     this.#maker.close()
+    this.#tellRemoved()
     for (const link of [...this.#links.values()]) this.#end(link, down('this peer is closing'), 'close')
     await Promise.all([this.#dependencies.options.transport?.close(), this.known.saved()])
+  }
+
+  /** A removed member waits to learn of that. If all others close too, no later view or commit would tell it. */
+  #tellRemoved(): void {
+    const { committed } = this.known
+    if (committed === undefined) return
+    const listed = new Set(entriesIn(committed).map(({ id }) => id))
+    for (const link of this.#links.values())
+      if (!listed.has(link.peer)) link.sendFrame(encodeMembershipView(this.#views.to(link.peer)))
   }
 
   /** Updates the links, the dials, the metadata file and the other peers after a change of the known members. */

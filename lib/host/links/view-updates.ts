@@ -5,6 +5,7 @@
  * - Voters tell each other every change at once.
  * - Any peer learns at once of the first list, of a voter at a new address, and that the link is not needed.
  * - A peer with a leader gets later lists from its log. A peer without one gets them here, after a pause.
+ * - A peer that closes tells the removed members in any case (links.ts).
  */
 import type { PeerId } from '../../model/ids.js'
 import { compareLists } from '../../model/members/member-list.js'

@@ -113,6 +113,23 @@ describe('links', () => {
     clock.advanceSync(0)
   }
 
+  it('tell a removed member of its removal before they close', async () => {
+    const [one, two] = [side(1), side(2)]
+    await started(one, two)
+    await until('linked', () => one.reported.length === 1 && two.reported.length === 1)
+    const { status } = one.links.known
+    const commit = (counter: number, ids: number[]) => {
+      const list = { version: zxid(1, counter), members: status.list.members.filter(({ id }) => ids.includes(id)) }
+      one.links.follow({ ...status, silentLinks: [], list, appliedList: list })
+    }
+    commit(1, [1, 2, 3])
+    await until('it has the first list', () => two.links.known.committed !== undefined)
+    commit(2, [1])
+    await one.links.close()
+    await until('unlinked', () => two.reported.length === 2)
+    expect(two.links.known.committed!.version).to.deep.equal(zxid(1, 2))
+  })
+
   it('E9: are dialled only by the larger id of each pair', async () => {
     const [one, two, three] = [side(1), side(2), side(3)]
     await started(one, two, three)
