@@ -61,6 +61,7 @@ interface StoppingHost extends MemberHost {
   readonly parts: { readonly channels: Pick<LocalChannels, 'closeToApplication'> }
   /** The core has stopped, also by a failure. */
   readonly hasStopped: boolean
+  readonly firstServedAt: number | undefined
   endSessions(limitMs: number): Promise<unknown>
   push(input: Input): void
 }
@@ -187,11 +188,10 @@ export class GracefulStop {
     const host = this.#host
     let cause: unknown
     let request: Promise<unknown> | undefined
-    for (let hasServed = false; ; await nextChange(host, this.#options.clock, Math.min(RETRY_MS, this.#leftMs()))) {
+    for (; ; await nextChange(host, this.#options.clock, Math.min(RETRY_MS, this.#leftMs()))) {
       const { appliedList: list, serving } = host.core.status
-      // Until this peer serves, its list may predate its own admission.
-      hasServed ||= serving
-      if (hasServed && this.#hasLeft()) return
+      // Until this peer has served, its list may predate its own admission.
+      if (host.firstServedAt !== undefined && this.#hasLeft()) return
       const refusal = host.lifecycle.refusal()
       if (refusal !== undefined) throw refusal
       if (this.#state === 'leaving' && this.#isChangeInProgress()) this.#postpone(limitMsMax)

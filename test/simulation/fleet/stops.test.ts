@@ -247,6 +247,22 @@ describe('a fleet whose members stop', function () {
     expect([requests, fleet.voters.includes(id)]).to.deep.equal([0, false])
   })
 
+  it('ends when it learns of its removal, although it has not served since it began to leave', async () => {
+    const fleet = await Stopping.of([1, 2, 3], () => ({ dataDir: ':memory:' }))
+    const { id, opened, process } = fleet.machine(fleet.follower)
+    process!.pause()
+    await fleet.pass(1000)
+    // Its leader gets no answer that would let it confirm the member after that pause.
+    fleet.world.network.block(id, fleet.leader.id)
+    process!.resume()
+    await fleet.pass(10)
+    expect(opened!.status.serving).to.equal(false)
+    const [since, leaving] = [fleet.time.now(), opened!.leave()]
+    await fleet.settled(fleet.leader.opened!.reconfigure({ leave: [opened!.id] }))
+    await fleet.settled(leaving)
+    expect(fleet.time.now() - since).to.be.below(1500)
+  })
+
   it('gives up its own request when another change has removed it', async () => {
     const fleet = await Stopping.of([1, 2, 3], () => ({ autopilot: undefined, dataDir: ':memory:' }))
     const { id, opened, process } = fleet.machine(fleet.follower)
