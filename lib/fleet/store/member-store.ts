@@ -2,6 +2,7 @@
  * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
  * - Before it opens: restoration.ts and registration.ts.
  * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts, lost-record.ts, ended-processes.ts.
+ * - When it has returned at a new address, and finds no quorum: moved-voter.ts.
  * - When the store fails for this member alone: outages/.
  * - For its clients: stored-writes.ts and sessions/.
  * - At both times, comparison/ makes sure that the other members use the same store.
@@ -32,8 +33,10 @@ import { EndedProcesses } from './ended-processes.js'
 import { FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { LastBackup } from './last-backup.js'
 import { LostRecord } from './lost-record.js'
+import { MovedVoter } from './moved-voter.js'
 import { OutageCheck } from './outages/outage-check.js'
 import { actOnJoinTest, LockTest, TestBeforeRestore, testAtJoin } from './processes/lock-test.js'
+import type { FleetRecord } from './record.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
 import { Restoration } from './restoration.js'
@@ -75,7 +78,7 @@ export class MemberStore implements JoinStore {
     return async signal => {
       const { addresses, failure } = await bySeeds(signal)
       const record = this.#store.last
-      const recorded = record === undefined || record.end !== undefined ? [] : addressesIn(record.list)
+      const recorded = record === undefined || record.end !== undefined ? [] : recordedAddresses(record)
       return { addresses: [...new Set([...addresses, ...recorded])], failure }
     }
   }
@@ -152,6 +155,7 @@ export class MemberStore implements JoinStore {
       locks,
       sessions,
       outage,
+      new MovedVoter(context),
     ]
     member.fleetStatus.store = {
       process: this.process,
@@ -224,4 +228,9 @@ export class MemberStore implements JoinStore {
     this.#restoration = undefined
     return this.#store.close()
   }
+}
+
+function recordedAddresses({ list, voters, processes }: FleetRecord): readonly string[] {
+  const moved = processes.flatMap(({ incarnation, address }) => (voters.includes(incarnation) && address) || [])
+  return [...addressesIn(list), ...moved]
 }

@@ -65,6 +65,8 @@ export interface RecordedSession {
 export interface MemberProcess {
   readonly incarnation: string
   readonly process: string
+  /** Where a voter without a quorum listens, if the list has another address (moved-voter.ts). */
+  readonly address?: string | undefined
 }
 
 export type RecordContent = Omit<FleetRecord, 'generation'>
@@ -110,7 +112,7 @@ function isRecord(value: unknown): value is FleetRecord {
     list: isDynamicConfig,
     epoch: isCount,
     voters: all(isText),
-    processes: all(each => hasShape(each, { incarnation: isText, process: isText }, {})),
+    processes: all(each => hasShape(each, { incarnation: isText, process: isText }, { address: isText })),
     sessionMs: isCount,
   }
   return hasShape(value, required, {
