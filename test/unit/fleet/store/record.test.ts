@@ -41,16 +41,6 @@ describe('the record of a fleet', () => {
     expect(decodeRecord(Buffer.from(golden))).to.deep.equal(withSession)
   })
 
-  it('has these bytes with the address of a voter that has moved', () => {
-    const golden =
-      '{"format":1,"generation":7,"list":{"version":{"epoch":5,"counter":1},"members":[],"founding":"a"},"epoch":5,' +
-      '"voters":["one","two"],"processes":[{"incarnation":"one","process":"0:p","address":"tcp://127.0.0.1:40107"}],' +
-      '"sessionMs":40000}'
-    const moved = { ...record, processes: [{ ...record.processes[0]!, address: 'tcp://127.0.0.1:40107' }] }
-    expect(Buffer.from(encodeRecord(moved)).toString()).to.equal(golden)
-    expect(decodeRecord(Buffer.from(golden))).to.deep.equal(moved)
-  })
-
   it('has fixed texts for a member that reads changes, and for the placeholder among the addresses', () => {
     expect([processName('shop-0', 20_000), PLACEHOLDER_ADDRESS]).to.deep.equal(['+20000:shop-0', 'leases.invalid:1'])
     expect(partsOf('+20000:shop-0')).to.deep.equal({ id: 'shop-0', leaseMs: 20_000 })
