@@ -47,7 +47,7 @@ describe('the suites of all channels', () => {
 
   it('check every recipe', () => {
     const checked = suites.filter(({ checks }) => checks.some(onEveryChannel)).map(({ name }) => name)
-    // The suites of Lock and lead check the first two. The last uses only the process's signals, and no channel.
-    expect([...checked, 'Lease', 'leader$', 'untilShutdown']).to.include.members(Object.keys(recipes))
+    // The suites of Lock, lead and observable work check the first three. The last uses no channel.
+    expect([...checked, 'Lease', 'leader$', 'lead$', 'untilShutdown']).to.include.members(Object.keys(recipes))
   })
 })

@@ -126,7 +126,7 @@ describe('D16: a peer whose data directory goes missing', function () {
       mistake(dataDir)
       await noticed(peer)
       expect(causeOf(peer)!.message).to.include('deleted or moved').and.include(dataDir)
-      expect(causeOf(peer)!.next).to.include('Take a backup')
+      expect(causeOf(peer)!.next).to.include('take a backup before it stops, and restore that')
       expect([peer.health().ok, peer.status.storageLow]).to.deep.equal([true, true])
       expect(log.has('error', 'deleted or moved', 'disk-failed')).to.equal(true)
       for (const call of [() => zk.create('/a'), () => zk.set('/new', ''), () => zk.delete('/new')])
