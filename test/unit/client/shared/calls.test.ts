@@ -66,8 +66,12 @@ describe('a shared value', () => {
 
   it('reports an unknown outcome for a call that is aborted in flight, and applies it once', async () => {
     const [count, stop] = [await open(), new AbortController()]
-    const sent = rejectionOf(count.update(n => n + 1, { signal: stop.signal }))
-    world.ensemble.clock.schedule(1, () => stop.abort())
+    // The write is sent before the next timer, and its answer takes time.
+    const add = (n: number): number => {
+      world.ensemble.clock.schedule(0, () => stop.abort())
+      return n + 1
+    }
+    const sent = rejectionOf(count.update(add, { signal: stop.signal }))
     expect(await sent).to.include({ code: 'ABORTED', outcome: 'unknown' })
     expect(await count.update(n => n + 10)).to.equal(11)
   })
