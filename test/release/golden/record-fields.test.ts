@@ -1,4 +1,4 @@
-/** The field `end` of the record in a store, with its zxid and as releases 0.4 and 0.5 write it. */
+/** Optional fields of the record in a store: `end`, also as releases 0.4 and 0.5 write it, and a voter's `address`. */
 import { expect } from 'chai'
 import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.js'
 import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.js'
@@ -32,5 +32,18 @@ describe('the record of an ensemble that has stopped', () => {
     expect(lossEpochs).to.eql([8, undefined])
     const { losses } = recoveredRecord(record, listFrom('0x500000008'), 'b')
     expect(losses).to.eql([{ kept: zxid(5, 8), epoch: 8, lacksStored: true }])
+  })
+})
+
+const WITH_ADDRESS =
+  '{"format":1,"generation":7,"list":{"version":{"epoch":5,"counter":1},"members":[],"founding":"a"},"epoch":5,' +
+  '"voters":["one","two"],"processes":[{"incarnation":"one","process":"0:p","address":"tcp://127.0.0.1:40107"}],' +
+  '"sessionMs":40000}'
+
+describe('the record with a voter that has moved', () => {
+  it('has its address, and keeps its bytes', () => {
+    const record = decodeRecord(Buffer.from(WITH_ADDRESS))!
+    expect(record.processes).to.eql([{ incarnation: 'one', process: '0:p', address: 'tcp://127.0.0.1:40107' }])
+    expect(Buffer.from(encodeRecord(record)).toString()).to.equal(WITH_ADDRESS)
   })
 })
