@@ -6,7 +6,7 @@
  * - Work that waits for anything but the view is not awaited. The view refuses it later.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import { onRejection } from '../../platform/async-context.js'
+import { isPromise } from '../../platform/async-context.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { afterMicrotasks } from '../../platform/waits.js'
 import { isTransient } from '../channel/retry.js'
@@ -72,15 +72,20 @@ export class ViewReads {
   }
 
   /**
-   * Work beside the late writes may have thrown. If the function has returned its promises, that fails the run.
-   * Otherwise Node.js ends the process at the unhandled rejection, which must come before the commit.
+   * Await it before `finish`. A function that returns promises while it still reads, as with `map(async …)`, has
+   * returned its work. Resolves with the first error when all have ended. Undefined for any other result.
    */
-  async awaitErrors(result: unknown): Promise<void> {
-    const failed = (error: unknown): void => {
-      this.#lateFailure ??= { error }
-    }
-    if (Array.isArray(result)) for (const each of result) onRejection(each, failed)
-    await new Promise<void>(resolve => this.#clock.schedule(0, resolve))
+  failureIn(result: unknown): Promise<{ readonly error: unknown } | undefined> | undefined {
+    if (this.#inFlight === 0 || !Array.isArray(result) || !result.some(isPromise)) return undefined
+    return Promise.allSettled(result.filter(isPromise)).then(all => {
+      const failed = all.find(each => each.status === 'rejected')
+      return failed && { error: failed.reason }
+    })
+  }
+
+  /** Work beside late writes may have thrown. Node.js then ends the process, which must come before the commit. */
+  afterUnhandledRejections(): Promise<void> {
+    return new Promise(resolve => this.#clock.schedule(0, resolve))
   }
 
   async #untilIdle(): Promise<void> {

@@ -20,6 +20,7 @@ import { parentOf } from '../../model/tree/path.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { queueMicrotask } from '../../platform/timers.js'
+import type { DirectoryWatch } from '../log/directory-watch.js'
 import { storageFailed } from '../log/storage-failure.js'
 import { type AppliedTxn, LogReplay, type LogReplayDependencies, RecentTxns } from './log-replay.js'
 import { Subscription } from './subscription.js'
@@ -30,6 +31,7 @@ interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'
   readonly hasState: () => boolean
   readonly losses: () => readonly LossyRestore[]
   readonly push: (input: Input) => void
+  readonly directory?: Pick<DirectoryWatch, 'storageFailed'> | undefined
   readonly access: Access
   readonly logger: Logger
 }
@@ -208,6 +210,13 @@ export class SubtreeFeeds {
         else if (subscription.isQuiet(this.#dependencies.replica().tree, subscription.at ?? since))
           this.#join(subscription)
         else this.#resynchronise(subscription)
+      })
+      .catch(async (error: unknown) => {
+        const { directory } = this.#dependencies
+        if (directory === undefined || this.#closed) throw error
+        // The only voter may go on without its directory, and its memory has the present state (D16).
+        await directory.storageFailed(error)
+        if (subscription.phase === 'reading') this.#resynchronise(subscription)
       })
       .catch((error: unknown) => {
         if (!this.#closed) this.#dependencies.push(storageFailed(error))

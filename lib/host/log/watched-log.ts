@@ -45,7 +45,9 @@ export class WatchedLog implements LogStorage {
     if (checking !== undefined) await checking
   }
 
-  checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
+  async checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
+    // It makes new files. The check stops a storage whose directory has been replaced by another one.
+    await this.#watch.check()
     return this.#storage.checkpoint(changes).catch(async error => {
       await this.#watch.storageFailed(error)
       return { base: ZERO }

@@ -2,7 +2,8 @@
  * Leader election: a function that runs in one process at a time.
  * - The layout is a lock's, so kazoo's Election and Curator's LeaderSelector can contend too, or else LeaderLatch.
  * - After a graceful stop the next leader waits until the function has returned. After a lost lease it does not.
- * - One call never runs its function twice at the same time.
+ * - One call of `lead` never runs its function twice at the same time.
+ * - `lead$` waits for an async function only at a graceful stop, and for 5 s at most.
  */
 import { distinctUntilChanged, map, type Observable, type ObservedValueOf } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
@@ -89,7 +90,7 @@ export async function lead<R>(
  *
  * Unsubscribing does not stop a promise. To finish one before the next leader begins, put
  * `takeUntil(fromEvent(lease.signal, 'abort'))` before the operator that waits for it. After `signal` has aborted, work
- * that has read `lease.signal` gets 5 s to complete.
+ * that has read `lease.signal` gets 5 s to complete, and so does an async function that has not yet returned.
  *
  * Also fails with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with OPERATION_TIMEOUT and NO_AUTH.
  * Throws BAD_ARGUMENTS.
@@ -108,8 +109,20 @@ export function lead$<Work extends Observable<unknown>>(
     let failure: unknown
     const subscribe = async (lease: Lease): Promise<void> => {
       const noticed = noticedAbortOf(lease)
+      let hasReturned = false
+      const call = async (): Promise<Work> => {
+        const work$ = await work(lease)
+        hasReturned = true
+        return work$
+      }
+      const mayEndItself = (): boolean => !hasReturned || noticed() !== undefined
       try {
-        await subscribeWhileHeld(observableOf<ObservedValueOf<Work>>('lead', work, lease), lease, noticed, subscriber)
+        await subscribeWhileHeld(
+          observableOf<ObservedValueOf<Work>>('lead', call, lease),
+          lease,
+          mayEndItself,
+          subscriber,
+        )
       } catch (error) {
         if (lease.ownSignal.reason === undefined) failure = error
         throw error

@@ -24,8 +24,8 @@ const NESTED =
   'a function has returned observables inside a list or another observable, and nothing subscribes to those. ' +
   'Join them with forkJoin or mergeMap'
 const NOT_ENDED =
-  `an observable has not ended ${STOP_WORK_MS} ms after its lease's signal, and is unsubscribed. Its function reads ` +
-  "lease.signal, so end it with takeUntil(fromEvent(lease.signal, 'abort')), after any retry or repeat"
+  `work has not ended ${STOP_WORK_MS} ms after its lease's signal, and is unsubscribed. If its function reads ` +
+  "lease.signal, end it with takeUntil(fromEvent(lease.signal, 'abort')), after any retry or repeat"
 
 /** Resolves with all values. Unlike `Promise.all`, it waits for the others after a failure. */
 async function allEnded(list: readonly unknown[]): Promise<unknown[]> {
@@ -65,14 +65,12 @@ export async function runToEnd(result: unknown, lease: Lease, path: string, noti
 /** For work that lasts as long as its lease, such as that on a share. A subscription ends with the lease too. */
 export async function runWhileHeld(work: () => unknown, lease: Lease): Promise<void> {
   const noticed = noticedAbortOf(lease)
-  const listenersBefore = lease.abortListeners
+  const mayEndItself = (): boolean => noticed() !== undefined
   const result = await work()
-  if (isObservableWork(result)) await subscribeWhileHeld(result, lease, noticed)
-  else if (isOpenSubscription(result)) {
-    // It has begun, so one that will end itself is listening by now. Any other would only delay the next holder.
-    const endsItself = lease.abortListeners > listenersBefore ? noticed : () => undefined
-    await subscribeWhileHeld(untilClosed(result), lease, endsItself).finally(() => result.unsubscribe())
-  } else if (isUnfinished(result)) await runToEnd(result, lease, parentOf(lease.path))
+  if (isObservableWork(result)) await subscribeWhileHeld(result, lease, mayEndItself)
+  else if (isOpenSubscription(result))
+    await subscribeWhileHeld(untilClosed(result), lease, mayEndItself).finally(() => result.unsubscribe())
+  else if (isUnfinished(result)) await runToEnd(result, lease, parentOf(lease.path))
 }
 
 /**
@@ -82,11 +80,11 @@ export async function runWhileHeld(work: () => unknown, lease: Lease): Promise<v
 export async function subscribeWhileHeld<R>(
   work$: Observable<R>,
   lease: Lease,
-  noticed: NoticedAbort,
+  mayEndItself: () => boolean,
   subscriber?: WorkSubscriber<R>,
 ): Promise<void> {
   const work = new ObservableWork(lease)
-  const graceMs = (): number => (noticed() === undefined ? 0 : STOP_WORK_MS)
+  const graceMs = (): number => (mayEndItself() ? STOP_WORK_MS : 0)
   const late = (): void => callbackLog(lease.internals).warnOnce(NOT_ENDED, { path: parentOf(lease.path) })
   if (subscriber) work.cancelAt(subscriber.unsubscribed)
   work.cancelAt(lease.ownSignal, graceMs, late)

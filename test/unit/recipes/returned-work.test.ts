@@ -229,6 +229,17 @@ describe('work that a function returns', () => {
       expect([await contentOf(zk, '/lead'), lines]).to.deep.equal([[], []])
     })
 
+    it('keeps the leadership at its signal until an async function has returned, and begins no work', async () => {
+      const stop = new AbortController()
+      const seen = record(lead$(zk, '/lead', () => sleep(2000).then(() => endless$), { signal: stop.signal }))
+      await ensemble.advance(100)
+      stop.abort()
+      await ensemble.advance(1000)
+      expect(await contentOf(zk, '/lead')).to.have.length(1)
+      await ensemble.advance(1100)
+      expect([seen.ends, active, lines]).to.deep.equal([['complete'], 0, []])
+    })
+
     it('completes without a leadership if its signal has already aborted', async () => {
       const none$ = lead$(zk, '/lead', () => of(1), { signal: AbortSignal.abort() })
       expect(await ensemble.run(lastValueFrom(none$.pipe(toArray())))).to.deep.equal([])
@@ -486,10 +497,11 @@ describe('work that a function returns', () => {
     expect(active).to.equal(0)
   })
 
-  it('the subscription of a share gets time to end only if it listens to the signal', async () => {
+  it('the subscription of a share gets time to end only if its function has read the signal', async () => {
     const works = [
-      (lease: Lease) => lease.signal.aborted || endless$.subscribe(),
-      (lease: Lease) => concat(endless$.pipe(untilAbort(lease)), after$(2000)).subscribe(),
+      () => endless$.subscribe(),
+      (lease: Lease) =>
+        concat(endless$.pipe(untilAbort({ signal: AbortSignal.any([lease.signal]) })), after$(2000)).subscribe(),
     ]
     const seconds: number[] = []
     for (const work of works) {

@@ -1,4 +1,5 @@
 /** Data directories that go missing and come back (D16). No random run has this fault. */
+import { firstValueFrom } from 'rxjs'
 import { Roles } from '../../../../lib/core/roles.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { DISK_POLL_MS } from '../../../../lib/model/timing.js'
@@ -217,6 +218,21 @@ describe('a data directory that goes missing', () => {
         apply: () => replaceMethod(Roles.prototype, 'goOnInMemory', () => () => undefined),
       },
     )
+
+    it('D16: gives backups after it has failed to read its log for changes$', async () => {
+      const [script, missing] = await begin(options)
+      const voter = script.peer(1)
+      const zk = await script.client(voter)
+      await script.of(zk.create('/a', ''))
+      const { token } = await script.of(firstValueFrom(zk.changes$('/a')))
+      await script.of(zk.set('/a', 'later'))
+      missing.set(voter.id, 'all')
+      endChain(script)
+      voter.disk.failRead = true
+      const { type } = await script.of(firstValueFrom(zk.changes$('/a', { since: token })))
+      script.equal('D16', 'the first record', type, 'resynchronised')
+      await backedUp(script, voter, '/a')
+    })
 
     it('D16: gives backups after it has failed to read a snapshot for an observer', async () => {
       const [script, missing] = await begin({ ...options, peer: { checkpointLogBytes: 1024, logEntriesKept: 1 } })

@@ -128,6 +128,24 @@ describe('a function of transact that returns before its work has ended', () => 
     expect([(await rejectionOf(call)).message, await balances()]).to.deep.equal(['sold out', [100, 100, 100]])
   })
 
+  it('waits for the promises that the function has returned, also if they wait for something else', async () => {
+    const move = async (view: View, path: string, amount: number) => {
+      await view.get(path)
+      if (amount > 0) await new Promise<void>(resolve => world.ensemble.clock.schedule(50, resolve))
+      await add(view, path, amount)
+    }
+    await world.zk.transact(view => [move(view, '/a', -10), move(view, '/b', 10)])
+    expect(await balances()).to.deep.equal([90, 110, 100])
+  })
+
+  it('rejects with the error of a returned promise also before any write', async () => {
+    await spoil('/c')
+    await refused(
+      world.zk.transact(view => ['/c'].map(path => add(view, path, 1))),
+      'CODEC_ERROR',
+    )
+  })
+
   it('commits late writes only after a timer, so that an unhandled rejection can end the process first', async () => {
     const still = await stillWorld()
     still.ensemble.create('/a', '1')

@@ -97,6 +97,16 @@ describe('D16: the log of a peer whose directory may go missing', () => {
       expect(await told).to.deep.equal([{ kind: 'storageMissing', missing: true }])
     })
 
+  it('checks all files before a checkpoint, which could damage a directory that has replaced its own', async () => {
+    const release = world.holdChecks()
+    let isWritten = false
+    const written = world.log.checkpoint(undefined as never).then(() => (isWritten = true))
+    await settled()
+    expect([world.checks, isWritten]).to.deep.equal([['all'], false])
+    release()
+    await written
+  })
+
   it('keeps its state if a check fails, and asks for no checkpoint while files are missing', async () => {
     for (const [found, count, bytes] of [
       ['mark is missing', 1, 0],
