@@ -244,6 +244,8 @@ export class Script {
   /** Makes writes that only the leader has: its proposals are held back, or lost if it fails. Returns the last zxid. */
   writeAlone(writer: Writer, count: number): Zxid {
     const { leader } = this
+    // The followers can be the quorum of a write before the leader has logged it.
+    this.until('the leader has logged what is committed', () => this.has(leader!, this.ledger.last))
     const before = this.lastOn(leader!)
     for (const { id, isUp } of this.world.peers.values())
       if (isUp && id !== leader) this.holdLink(leader!, id, ['proposal'])
