@@ -7,7 +7,7 @@ import { scriptedBugs } from './mutants.js'
 
 const BOOTSTRAPPING = { join: at(1, 2, 3), bootstrap: { expect: 3 } }
 const idOf = (machines: Machines, number: number) => machines.machine(number).opened!.id
-const listOf = (machines: Machines) => machines.machine(1).host!.core.status.appliedList.members
+const listOf = (machines: Machines, number = 1) => machines.machine(number).host!.core.status.appliedList.members
 const change = (machines: Machines, what: object) => machines.settled(machines.machine(1).opened!.reconfigure(what))
 
 /** Three initial voters and an observer. Machine 5 has not started. */
@@ -147,6 +147,7 @@ describe('a peer that joins', function () {
   it('stays out after a removal that it has seen, until it starts again', async () => {
     const machines = await four()
     await change(machines, { leave: [4] })
+    await machines.until('4 sees its removal', () => listOf(machines, 4).length === 3)
     machines.isolate(4)
     await machines.pass(20_000)
     machines.world.network.heal()
