@@ -1,6 +1,7 @@
 /** Nothing optional stops a backup or a start: no copy, no history, no clean-up. */
 import { ZnodeHistoryService } from '../../../../../lib/host/feeds/znode-history.js'
 import { replaceMethod } from '../../../mutants/mutant.js'
+import { backupsNow } from '../checkers/backups-now.js'
 import { makesProgress } from '../checkers/progress.js'
 import { beginIdle } from '../services/service-story.js'
 import type { StoredFleet } from '../stored-fleet.js'
@@ -247,10 +248,11 @@ export const fullStoreStories: readonly ProgressStory[] = [
     async play(fleet) {
       await beginSmall(fleet, 1)
       for (const bytes of [3000, 7000]) await put(fleet, '/data', bytes)
-      const parts = partsOf(fleet)
       fleet.failStore(spaceAlarm)
       for (let count = 0; count < 4; count++) await put(fleet, '/data', 7000)
-      fleet.check(ROW, parts.some(name => !partsOf(fleet).includes(name)) && 'a backup is deleted')
+      // The index cannot have changed. Parts that it does not list are garbage, and may go.
+      const verified = backupsNow(fleet).verify(new AbortController().signal)
+      await verified.catch(error => fleet.check(ROW, `a backup is deleted: ${error}`))
       fleet.heal()
       await goesOn(fleet)
     },

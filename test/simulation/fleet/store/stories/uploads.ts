@@ -4,12 +4,8 @@ import type { Client } from '../../../../../lib/client/client.js'
 import { mergeLayers } from '../../../../../lib/fleet/store/uploads/backup-layers.js'
 import { readBackup } from '../../../../../lib/host/backup/read-backup.js'
 import type { Znode } from '../../../../../lib/model/tree/znode.js'
-import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
 import { IdAllocator } from '../../../../../lib/recipes/index.js'
-import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'
-import { StoredBackups } from '../../../../../lib/store/stored-backups.js'
-import { VirtualClock } from '../../../../support/virtual-clock.js'
-import { SECRET } from '../instance.js'
+import { backupsNow } from '../checkers/backups-now.js'
 import type { Story } from '../store-run.js'
 import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
 import { type Call, storeFaults } from '../virtual-store.js'
@@ -27,11 +23,8 @@ async function beginWith(fleet: StoredFleet, bytes: number): Promise<Client<Uint
   return zk
 }
 
-/** Reads the store as it is now, in no time. */
 async function isStored(fleet: StoredFleet, path: string): Promise<boolean> {
-  const [objects, clock] = [new Map(fleet.store.objects), new VirtualClock()]
-  const store = { ...fleet.store.adapter(fleet.leader.machine), read: async (name: string) => objects.get(name) }
-  const backups = new StoredBackups(new EncryptedStore(store, { secrets: () => storeKeysOf([SECRET]), clock }), clock)
+  const backups = backupsNow(fleet)
   const znodes = new Map<string, Znode>()
   await readBackup(mergeLayers(await backups.download('latest', new AbortController().signal)), undefined, znodes)
   return znodes.has(path)
