@@ -39,7 +39,7 @@ describe('three instances on a bucket with a rate limit', () => {
       await fleet[0]!.create('/writes', writes)
       for (; performance.now() < started + 1.2 * LEASE_MS; await pause(100)) {
         await fleet[writes % fleet.length]!.set('/writes', ++writes)
-        for (const zk of fleet) expect(zk.health().ok, JSON.stringify(zk.health().causes)).to.equal(true)
+        for (const { ok, causes } of fleet.map(zk => zk.health())) expect(ok, JSON.stringify(causes)).to.equal(true)
       }
       const stopping = performance.now()
       await Promise.all(fleet.map(zk => zk.close()))
