@@ -6,7 +6,8 @@ import { builtFile } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
 
-const LEASE_MS = 10_000
+/** The least that the manual allows under such a limit, because new instances compete with the renewals. */
+const LEASE_MS = 20_000
 
 const servers: Record<string, Behaviour> = {
   '429': { limit: refusal(429, 'TooManyRequests') },
