@@ -6,7 +6,8 @@ import * as entry from './recipe-run.js'
 const BATCHES = 'lib/client/shared/write-batches.ts'
 const VIEW = 'lib/client/calls/transaction-view.ts'
 const WRITE = 'if (data !== read) recorded.replace(path, read, data)'
-const SEEDS_MAX = 80
+/** About one seed in 20 finds the rarest mutant. */
+const SEEDS_MAX = 200
 
 const mutants: readonly (readonly [name: string, file: string, from: string, to: string, found: RegExp])[] = [
   ['a write does not check its read', BATCHES, WRITE, `${WRITE}; if (read) recorded.checks.length = 0`, /has lost/],
