@@ -137,10 +137,16 @@ describe('changes$', () => {
     await zk.set('/a/set', 'new')
     await zk.delete('/a/gone')
     await zk.create('/a/new', 'new')
-    await fill(zk)
-    const feed = new Feed(zk.changes$('/a', { since: token }))
+    let feed: Feed | undefined
+    // On a busy machine the log may still reach back after one round, and the feed then replays it.
+    do {
+      feed?.stop()
+      await fill(zk)
+      const next = new Feed(zk.changes$('/a', { since: token }))
+      await next.until(() => next.records.length > 0)
+      feed = next
+    } while (feed.records[0]!.type !== 'resynchronised')
     const unchanged = new Feed(zk.changes$('/b', { since: quietToken }))
-    await feed.until(() => feed.records.length === 1)
     const [record] = feed.records
     expect(feed.lines).to.deep.equal(['resynchronised /a /a/kept /a/new /a/set'])
     expect(record?.type === 'resynchronised' && record.changed).to.deep.equal(['/a/new', '/a/set'])
