@@ -77,7 +77,7 @@ describe('bad neighbours', () => {
 
     it('with another list of members: both sides say MEMBERS_MISMATCH', async () => {
       await keptOut('MEMBERS_MISMATCH', await open(3, { members: { ...members, 2: 'memory://elsewhere' } }))
-      expect(trouble(peers[0]!, 3)).to.include('MEMBERS_MISMATCH')
+      await until('MEMBERS_MISMATCH in the status of peer 1', () => trouble(peers[0]!, 3).includes('MEMBERS_MISMATCH'))
     })
 
     it('with one more member than is known: both sides say MEMBERS_MISMATCH', async () => {
