@@ -248,11 +248,15 @@ export const fullStoreStories: readonly ProgressStory[] = [
     async play(fleet) {
       await beginSmall(fleet, 1)
       for (const bytes of [3000, 7000]) await put(fleet, '/data', bytes)
+      const { signal } = new AbortController()
+      const before = await backupsNow(fleet).list(signal)
+      fleet.check(ROW, before.length < 2 && 'the store has no older backup')
       fleet.failStore(spaceAlarm)
       for (let count = 0; count < 4; count++) await put(fleet, '/data', 7000)
-      // The index cannot have changed. Parts that it does not list are garbage, and may go.
-      const verified = backupsNow(fleet).verify(new AbortController().signal)
-      await verified.catch(error => fleet.check(ROW, `a backup is deleted: ${error}`))
+      // Parts that the index does not list are garbage, and may go.
+      const backups = backupsNow(fleet)
+      fleet.check(ROW, JSON.stringify(await backups.list(signal)) !== JSON.stringify(before) && 'the index has changed')
+      await backups.verify(signal).catch(error => fleet.check(ROW, `a backup is deleted: ${error}`))
       fleet.heal()
       await goesOn(fleet)
     },
