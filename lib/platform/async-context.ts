@@ -31,6 +31,20 @@ export function isPromise(value: unknown): value is Promise<unknown> {
   return value instanceof Promise || Object.prototype.toString.call(value) === '[object Promise]'
 }
 
+/** A promise or a lazy query. It asks with `in`, because a proxy may throw for unknown keys. */
+export function hasThen(value: unknown): value is PromiseLike<unknown> {
+  return typeof value === 'object' && value !== null && 'then' in value && typeof value.then === 'function'
+}
+
+/**
+ * Starts a lazy query, as of Drizzle, Knex or Prisma, and returns its promise. Any other value is returned as it is.
+ * Such a query runs at each `then`, in the context of that call. So call this in the context of the query's callback.
+ */
+export function started<R>(result: R): R {
+  if (!hasThen(result) || isPromise(result)) return result
+  return new Promise((resolve, reject) => void result.then(resolve, reject)) as R
+}
+
 /** For the result of a callback that is not awaited. If it is `async`, its rejection would end the process. */
 export function onRejection(result: unknown, failed: (error: unknown) => void): void {
   if (isPromise(result)) result.catch(failed)
