@@ -16,10 +16,11 @@ export function currentContext(): InContext {
   return (callback, ...args) => captured.runInAsyncScope(copy).runInAsyncScope(callback, undefined, ...args)
 }
 
-/** Returns a function that calls `callback` in the current context, wherever it is called from. */
+/** Returns a function that calls `callback` in the current context, and starts its lazy result there. */
 export function bindContext<Args extends unknown[], R>(callback: (...args: Args) => R): (...args: Args) => R {
   const inContext = currentContext()
-  return (...args) => inContext(callback, ...args)
+  const call = (args: Args): R => started(callback(...args))
+  return (...args) => inContext(call, args)
 }
 
 function copy(): AsyncResource {

@@ -100,8 +100,8 @@ export function guardLogger(given: Logger, common: LogFields, failed: (error: un
     (level: LogLevel) =>
     (message: string, fields?: LogFields): void => {
       try {
-        const written = inContext(() => logger[level](message, withVisibleErrors({ ...common, ...fields })))
-        checkUnawaited(written, failed, notSubscribed)
+        const all = withVisibleErrors({ ...common, ...fields })
+        inContext(() => checkUnawaited(logger[level](message, all), failed, notSubscribed))
       } catch (error) {
         failed(error)
       }

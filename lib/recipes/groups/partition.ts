@@ -11,6 +11,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import { bindContext } from '../../platform/async-context.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { refuseGenerator } from '../../platform/returned-work.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
@@ -99,6 +100,7 @@ export class Partition {
     if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
     if (onShares !== undefined && typeof onShares !== 'function')
       throw badArguments('run: onShares must be a function', this.path)
+    for (const each of [work, onShares]) refuseGenerator('run', each, this.path)
     checkWait(`taking part in ${this.path}`, signal, timeout)
     if (signal?.aborted) return
     const site = { what: 'onShares of a partition', path: this.path }

@@ -13,6 +13,7 @@ import { hasCode } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { refuseGenerator } from '../../platform/returned-work.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
 import { markStale } from '../lease/wait-queue-view.js'
@@ -134,6 +135,7 @@ export class Schedule {
     checkNames('run', options, ['signal', 'timeout'])
     const { signal, timeout } = options
     if (typeof job !== 'function') throw badArguments('run: job must be a function', this.path)
+    refuseGenerator('run', job, this.path)
     const leading = joinPath(this.path, 'leader')
     do {
       try {

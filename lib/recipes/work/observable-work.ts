@@ -10,6 +10,7 @@ import { hasCode, type ZooKeeperError } from '../../model/errors.js'
 import { parentOf } from '../../model/tree/path.js'
 import { onAbort, onSettled } from '../../platform/waits.js'
 import { type Lease, lossOf } from '../lease/lease.js'
+import { ownObservable } from './own-observable.js'
 import { runTimeoutOf } from './run-timeout.js'
 
 /** One subscription. Create it, add further reasons to cancel it, and then call `subscribe`. */
@@ -82,7 +83,7 @@ export class ObservableWork {
         this.#subscriber = subscriber
         subscriber.add(this.#watches)
         if (!this.#mayGoOn()) return subscriber.error(this.#cancelled?.reason)
-        return work$.subscribe(subscriber)
+        return ownObservable(work$).subscribe(subscriber)
       }).subscribe(observer)
     })
   }

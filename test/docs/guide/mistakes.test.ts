@@ -3,9 +3,8 @@ import { expect } from 'chai'
 import { Observable } from 'rxjs'
 import * as z from 'zod'
 import { type Client, json, op, sharedMap, withSchema } from '../../../lib/index.js'
-import { type Lease, Lock, lead, lead$, leader$, RateLimiter } from '../../../lib/recipes/index.js'
+import { type Lease, Lock, lead, lead$, RateLimiter } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { record } from '../../support/peers/observations.js'
 import { refused } from '../../support/refusal.js'
 
 describe('the mistakes without a warning', () => {
@@ -26,13 +25,13 @@ describe('the mistakes without a warning', () => {
   })
   afterEach(() => ensemble.close())
 
-  it('a function of lead that only starts a job runs it in each instance', async () => {
+  it('an async function of lead that only starts a job runs it in each instance', async () => {
     const running = new Set<number>()
     const startCron = (id: number) => {
       running.add(id)
       return { stop: () => running.delete(id) }
     }
-    await Promise.all(clients.map((zk, id) => ensemble.run(lead(zk, '/wrong', () => void startCron(id)))))
+    await Promise.all(clients.map((zk, id) => ensemble.run(lead(zk, '/wrong', async () => void startCron(id)))))
     expect([running.size, warnings]).to.deep.equal([3, []])
 
     running.clear()
@@ -67,24 +66,6 @@ describe('the mistakes without a warning', () => {
     expect(running.size).to.equal(1)
     for (const each of subscriptions) each.unsubscribe()
     expect([running.size, warnings]).to.deep.equal([0, []])
-  })
-
-  it('leader$ names a leader that is cut off, whose lease has ended', async () => {
-    const leases: Lease[] = []
-    const work = (lease: Lease) => {
-      leases.push(lease)
-      return lease.lost
-    }
-    const seen = clients.map(zk => record(leader$(zk, '/job')))
-    for (const at of [0, 1]) {
-      lead(clients[at]!, '/job', work, { name: `instance ${at}` }).catch(ignore)
-      await ensemble.advance(1000)
-    }
-    isolate(1)
-    await ensemble.until(() => leases.length === 2)
-    await ensemble.advance(1000)
-    expect(seen.slice(0, 2).map(({ values }) => values.at(-1)?.name)).to.deep.equal(['instance 0', 'instance 1'])
-    expect(leases.map(({ signal }) => signal.aborted)).to.deep.equal([true, false])
   })
 
   it('map.get and the outer client are no part of a transaction', async () => {

@@ -125,7 +125,7 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
     'Semaphore.acquire': options => semaphore().acquire(options),
     'Semaphore.tryAcquire': options => semaphore().tryAcquire(options),
     'Semaphore.run': options => semaphore().run(nothing, options),
-    lead: options => recipes.lead(zk, path(), nothing, options),
+    lead: options => recipes.lead(zk, path(), async () => undefined, options),
     'Lease.release': options => lease.release(options),
     'Queue.put': options => queue.put(1, options),
     'Queue.putAll': options => queue.putAll([1], options),

@@ -60,7 +60,7 @@ export const requests: Readonly<Record<string, Request>> = {
   'MultiLock.run': request(multiLock, (made, limits) => made.run(nothing, limits)),
   'Semaphore.run': request(semaphore, (made, limits) => made.run(nothing, limits)),
   'Semaphore.tryAcquire': request(semaphore, async (made, limits) => (await made.tryAcquire(limits))?.release()),
-  lead: call((zk, path, limits) => recipes.lead(zk, path, nothing, limits)),
+  lead: call((zk, path, limits) => recipes.lead(zk, path, async () => undefined, limits)),
   'Queue.put': request(queue, (made, limits) => made.put(1, limits)),
   'Queue.put with a delay': request(queue, (made, limits) => made.put(1, { ...limits, delay: 1000 })),
   'Queue.take': request(queue, (made, limits) => made.take(limits)),

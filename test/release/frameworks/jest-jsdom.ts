@@ -15,7 +15,7 @@ test.each([{}, { VIVARIUM_DATA_DIR: 'data' }, member])('starts with %j', async e
   const zk = await start({ env })
   await new Lock(zk, '/lock').run(() => zk.create('/a', { n: 1 }))
   expect((await zk.get('/a')).value).toEqual({ n: 1 })
-  expect(await lead(zk, '/lead', () => 1)).toBe(1)
+  expect(await lead(zk, '/lead', async () => 1)).toBe(1)
   const bus = await Bus.open(zk, '/bus', { address: '127.0.0.1' })
   await bus.serve('echo', (_, value) => value)
   expect(await bus.request('echo', 'key', 'hello')).toBe('hello')

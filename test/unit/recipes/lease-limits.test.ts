@@ -13,7 +13,7 @@ const uses: Record<string, Use> = {
   Lock: (zk, path, work, limits) => new Lock(zk, path).run(work, limits),
   ReadWriteLock: (zk, path, work, limits) => new ReadWriteLock(zk, path).write.run(work, limits),
   Semaphore: (zk, path, work, limits) => new Semaphore(zk, path, { permits: 1 }).run(work, limits),
-  lead,
+  lead: (zk, path, work, limits) => lead(zk, path, async () => work(), limits),
 }
 const done = () => 'done'
 

@@ -16,7 +16,7 @@ const uses: Record<string, Use> = {
   Lock: (zk, work, options) => new Lock(zk, PATH, options).run(work),
   ReadWriteLock: (zk, work, options) => new ReadWriteLock(zk, PATH, options).read.run(work),
   Semaphore: semaphore,
-  lead: (zk, work, options) => lead(zk, PATH, work, options),
+  lead: (zk, work, options) => lead(zk, PATH, async lease => work(lease), options),
 }
 
 function user(name: string, perms: number) {

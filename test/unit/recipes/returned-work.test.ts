@@ -432,9 +432,10 @@ describe('work that a function returns', () => {
 
     it('does not wait for a subject, a store or an actor', async () => {
       const subject = new BehaviorSubject(1)
-      const actor = { subscribe: () => expect.fail('subscribed'), '@@observable': () => actor }
-      const results = [subject, subject.asObservable(), actor, expect(1).to.equal(1)]
-      await queue.putAll([2, 3, 4])
+      const actor = { subscribe: () => expect.fail('subscribed'), getSnapshot() {}, '@@observable': () => actor }
+      const store = { subscribe: () => expect.fail('subscribed'), getState() {}, '@@observable': () => store }
+      const results = [subject, subject.asObservable(), actor, store, expect(1).to.equal(1)]
+      await queue.putAll([2, 3, 4, 5])
       await ensemble.run(resultOf(queue.work(() => results.pop(), { timeout: 0 })))
       expect([await queue.size(), subject.observed, lines]).to.deep.equal([0, false, []])
     })
@@ -452,11 +453,19 @@ describe('work that a function returns', () => {
       expect(await Promise.all(answers)).to.deep.equal(['ABORTED', 'done'])
     })
 
-    it('warns once of a subject as the answer', async () => {
+    it('refuses a subject as the answer', async () => {
       const bus = await ensemble.run(Bus.open(zk, '/bus'))
       await ensemble.run(bus.serve('s', () => new BehaviorSubject(1)))
-      for (const _ of [1, 2]) await ensemble.run(bus.request('s', 'key', 1))
+      expect((await refused(ensemble.run(bus.request('s', 'key', 1)), 'HANDLER_FAILED')).message).to.include('take(1)')
       expect(lines.filter(line => line.includes('take(1)'))).to.have.length(1)
+    })
+
+    it('logs an answer that the codec refuses, and says that the handler has run', async () => {
+      const bus = await ensemble.run(Bus.open(zk, '/bus'))
+      await ensemble.run(bus.serve('s', () => new Set([1])))
+      const { message, outcome } = await refused(ensemble.run(bus.request('s', 'key', 1)), 'CODEC_ERROR')
+      expect([message.includes('the handler has run'), outcome]).to.deep.equal([true, 'unknown'])
+      expect(lines.filter(line => line.includes('CODEC_ERROR'))).to.have.length(1)
     })
 
     it('fails a request whose observable loses the lease, and ends onRelease after 60 s', async () => {
@@ -527,46 +536,82 @@ describe('work that a function returns', () => {
     expect(lines.join()).to.not.include('has not ended')
   })
 
-  describe('warns once', () => {
-    const timer = () => setInterval(() => undefined, 1e6).unref()
+  describe('is refused after the function has run', () => {
+    const timer = () => setTimeout(() => undefined, 1).unref()
     const listen = ({ signal }: Lease) => signal.addEventListener('abort', () => undefined)
-    const onItem = async (handle: () => unknown) => {
-      await new Queue(zk, '/queue').put(1)
-      await resultOf(new Queue(zk, '/queue').work(handle, { timeout: 0 }))
-    }
-    const onShares = async () => {
-      const stop = new AbortController()
-      const report = async () => {
-        stop.abort()
-        return endless$
-      }
-      await new Partition(zk, '/p', 1).run(() => undefined, { signal: stop.signal, onShares: report as never })
-    }
     const mistakes: Record<string, [() => Promise<unknown>, string]> = {
       'an observable of run': [() => lock.run(() => endless$), 'run$'],
       'a subscription of run': [() => lock.run(() => NEVER.subscribe()), 'run$'],
-      'a list of run': [() => lock.run(() => [undefined, sleep(1)]), 'Promise.all'],
+      'observables beside promises': [() => lock.run(() => [sleep(1), endless$]), 'run$'],
+      'no observable of run$': [() => lastValueFrom(lock.run$(() => 1 as never)), 'use run'],
       'an observable of lead': [() => lead(zk, '/lead', async () => endless$), 'lead$'],
-      'a subscription of lead': [() => lead(zk, '/lead', () => NEVER.subscribe()), 'lead$'],
-      'a list of lead': [() => lead(zk, '/lead', () => [sleep(1)]), 'Promise.all'],
-      'a timer of lead': [() => lead(zk, '/lead', timer).then(clearInterval), 'await lease.lost'],
-      'a listener of lead': [() => lead(zk, '/lead', listen), 'await lease.lost'],
-      'a listener of an async lead': [() => lead(zk, '/lead', async lease => listen(lease)), 'await lease.lost'],
-      'a subscription of an item': [() => onItem(() => NEVER.subscribe()), 'Return the observable'],
-      'a list of observables': [() => onItem(() => [endless$]), 'forkJoin'],
-      'an observable of observables': [() => onItem(() => of(endless$)), 'mergeMap'],
-      'an observable of onShares': [onShares, 'lastValueFrom'],
-      'an observable of durable': [() => durable(zk, () => endless$), 'lastValueFrom'],
-      'an observable of untilShutdown': [() => untilShutdown(zk, () => endless$), 'forEach'],
-      'a list of untilShutdown': [() => untilShutdown(zk, () => [sleep(1)]), 'Promise.all'],
-      'a subscription beside a peer': [() => untilShutdown(ensemble.peers.get(1)!, () => NEVER.subscribe()), 'forEach'],
+      'a subscription of lead': [() => lead(zk, '/lead', async () => NEVER.subscribe()), 'lead$'],
+      'a timer of lead': [() => lead(zk, '/lead', async () => timer()), 'await lease.lost'],
+      // @ts-expect-error it returns no promise
+      'no promise of lead': [() => lead(zk, '/lead', listen), 'await lease.lost'],
+      'an observable of durable': [() => durable(zk, () => endless$), 'promise of its end'],
+      'an observable of untilShutdown': [() => untilShutdown(zk, () => endless$), 'promise of its end'],
+      'a subscription beside a peer': [() => untilShutdown(ensemble.peers.get(1)!, () => NEVER.subscribe()), 'promise'],
     }
     for (const [name, [make, remedy]] of Object.entries(mistakes))
-      it(`of ${name}`, async () => {
-        await ensemble.run(make().then(make))
-        expect(lines, lines.join('\n')).to.have.length(1)
-        expect([lines[0]!.includes(remedy), active]).to.deep.equal([true, 0])
+      it(`for ${name}`, async () => {
+        const { message, outcome } = await refused(ensemble.run(make()), 'BAD_ARGUMENTS')
+        expect([message.includes(remedy), outcome, active, lines]).to.deep.equal([true, 'unknown', 0, []])
       })
+
+    for (const [name, handle] of Object.entries({ list: () => [endless$], observable: () => of(endless$) }))
+      it(`for observables in the ${name} of a worker, which keeps the item`, async () => {
+        const queue = new Queue(zk, '/queue')
+        await queue.put(1)
+        await ensemble.run(resultOf(queue.work(handle, { timeout: 0 })))
+        expect([lines.join().includes('forkJoin or mergeMap'), await queue.size(), active]).to.deep.equal([true, 1, 0])
+      })
+
+    it('for no right program, and the caller gets its result', async () => {
+      const subject = new BehaviorSubject(1)
+      const rows = [1].values()
+      const generator = (function* () {})()
+      await ensemble.run(async () => {
+        await lead(zk, '/lead', async lease => listen(lease))
+        await lead(zk, '/lead', ({ signal }) => zk.exists('/', { signal }))
+        await lock.run(() => of(1).subscribe())
+        for (const result of [[{}, null], subject, rows, generator, { endless$ }])
+          expect(await lock.run(() => result)).to.equal(result)
+      })
+      expect(lines).to.deep.equal([])
+    })
+  })
+
+  it('run, lead and untilShutdown wait for a list of promises', async () => {
+    let ended = 0
+    const work = async () => [undefined, sleep(1000).then(() => ended++)]
+    const calls = [() => lock.run(work), () => lead(zk, '/lead', work), () => untilShutdown(zk, work)]
+    for (const [before, call] of calls.entries())
+      expect(await ensemble.run(call().then(() => ended))).to.equal(before + 1)
+  })
+
+  it('a worker keeps its item until a subscription has ended', async () => {
+    const queue = new Queue(zk, '/queue')
+    await queue.put(1)
+    void resultOf(queue.work(() => after$(5000).subscribe()))
+    await ensemble.advance(4000)
+    expect(await queue.size()).to.equal(1)
+    await ensemble.advance(2000)
+    expect([await queue.size(), lines]).to.deep.equal([0, []])
+  })
+
+  describe('warns once', () => {
+    it('of an observable of onShares', async () => {
+      for (const stop of [new AbortController(), new AbortController()]) {
+        const report = async () => {
+          stop.abort()
+          return endless$
+        }
+        const options = { signal: stop.signal, onShares: report as never }
+        await ensemble.run(new Partition(zk, '/p', 1).run(() => undefined, options))
+      }
+      expect([lines.length, lines[0]!.includes('lastValueFrom'), active]).to.deep.equal([1, true, 0])
+    })
 
     it('of an observable of audit, and health() names one of the logger', async () => {
       const options = { id: 1, dataDir: ':memory:', logger: { ...logger, info: () => endless$ }, audit: () => endless$ }
@@ -579,25 +624,6 @@ describe('work that a function returns', () => {
           .causes.map(({ message }) => message)
           .join(),
       ).to.include('has returned an observable')
-    })
-
-    it('of no right program, and the caller gets its result', async () => {
-      const stop = new AbortController()
-      const stopAndListen = (lease: Lease) => {
-        stop.abort()
-        listen(lease)
-      }
-      const subject = new BehaviorSubject(1)
-      await ensemble.run(async () => {
-        await lead(zk, '/lead', async lease => listen(lease) ?? (await zk.sync()))
-        await lead(zk, '/lead', ({ signal }) => zk.exists('/', { signal }))
-        await lead(zk, '/lead', stopAndListen, { signal: stop.signal })
-        await lock.run(() => of(1).subscribe())
-        await lock.run(() => [{}, null])
-        expect(await lock.run(() => subject)).to.equal(subject)
-      })
-      expect(lines).to.deep.equal([])
-      expect(await lock.run(() => endless$)).to.equal(endless$)
     })
   })
 

@@ -172,7 +172,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   leader$: {
     fill: (zk, path) => [
-      lead(zk, path, ({ signal }) => Promise.all([aborted(signal), lead(zk, path, () => undefined)]), {
+      lead(zk, path, ({ signal }) => Promise.all([aborted(signal), lead(zk, path, async () => undefined)]), {
         name: 'first',
       }),
     ],

@@ -35,7 +35,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
 
   it('settles with what the function returns or throws, and hands over', async () => {
     const zk = await bench.client(1)
-    expect(await bench.run(lead(zk, '/leader', lease => lease.fence))).to.be.above(0)
+    expect(await bench.run(lead(zk, '/leader', async lease => lease.fence))).to.be.above(0)
     const failed = bench.run(lead(zk, '/leader', () => Promise.reject(new Error('a bug'))))
     expect(await failed.catch((error: Error) => error.message)).to.equal('a bug')
     expect(await contentOf(zk, '/leader')).to.deep.equal([])
@@ -183,7 +183,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
 
   it('refuses wrong arguments', async () => {
     const zk = await bench.client(1)
-    const work = () => undefined
+    const work = async () => undefined
     expect(await resultOf(lead(zk, 'leader', work))).to.equal('BAD_ARGUMENTS')
     expect(await resultOf(lead(zk, '/leader', undefined as unknown as typeof work))).to.equal('BAD_ARGUMENTS')
     expect(await resultOf(lead(zk, '/leader', work, { signal: {} as AbortSignal }))).to.equal('BAD_ARGUMENTS')

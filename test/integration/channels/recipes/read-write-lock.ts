@@ -44,7 +44,9 @@ export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
     const reading = await (await lockAt(1)).read.acquire()
     const zk = await bench.client(2)
     expect(await new Lock(zk, '/locks/rw').tryAcquire()).to.equal(undefined)
-    expect(await bench.run(resultOf(lead(zk, '/locks/rw', () => 1, { timeout: 0 })))).to.equal('OPERATION_TIMEOUT')
+    expect(await bench.run(resultOf(lead(zk, '/locks/rw', async () => 1, { timeout: 0 })))).to.equal(
+      'OPERATION_TIMEOUT',
+    )
     expect(await bench.run(firstValueFrom(leader$(zk, '/locks/rw')))).to.equal(undefined)
     await reading.release()
   })
