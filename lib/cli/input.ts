@@ -2,7 +2,7 @@
 import { createReadStream, readFileSync } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { ZooKeeperError } from '../model/errors.js'
-import { asUtf8, EncodingError, secretTextOf } from '../platform/text-file.js'
+import { EncodingError, secretTextOf, textOf } from '../platform/text-file.js'
 import type { Call } from './command.js'
 
 /** Bounds the memory for an endless input. Far above the 1 MB that a server accepts by default. */
@@ -35,7 +35,7 @@ export async function readAll(stream: Readable, name: string): Promise<Buffer> {
 export async function readLines(call: Omit<Call, 'flags'>, file: string): Promise<string[]> {
   const bytes = await readInput(call, file)
   try {
-    return linesOf(asUtf8(bytes).toString())
+    return linesOf(textOf(bytes))
   } catch (error) {
     throw undecodable(file === '-' ? 'standard input' : file, error)
   }
@@ -43,7 +43,8 @@ export async function readLines(call: Omit<Call, 'flags'>, file: string): Promis
 
 /** Turns an EncodingError into FILE_INVALID, and returns any other error as it is. */
 export function undecodable(name: string, error: unknown): unknown {
-  return error instanceof EncodingError ? new ZooKeeperError('FILE_INVALID', `${name}: ${error.message}`) : error
+  if (!(error instanceof EncodingError)) return error
+  return new ZooKeeperError('FILE_INVALID', `${name}${error.line ? `, line ${error.line}` : ''}: ${error.message}`)
 }
 
 export function secretIn(file: string): string {
@@ -62,9 +63,9 @@ export function isTerminal(stream: object): boolean {
   return 'isTTY' in stream && stream.isTTY === true
 }
 
-/** Strips a byte order mark and the line endings. A lone CR is one only in a text that ends with it, and has no LF. */
+/** Strips the line endings. A lone CR is one only in a text that ends with it, and has no LF. */
 export function linesOf(text: string): string[] {
-  return text.replace(/^\uFEFF/, '').split(text.endsWith('\r') && !text.includes('\n') ? '\r' : /\r?\n/)
+  return text.split(text.endsWith('\r') && !text.includes('\n') ? '\r' : /\r?\n/)
 }
 
 export function unreadable(name: string, cause: unknown): ZooKeeperError {

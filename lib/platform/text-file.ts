@@ -1,37 +1,56 @@
-/**
- * Decodes the text files that people write: UTF-8 and UTF-16, with or without a byte order mark, which it drops.
- * Windows PowerShell writes UTF-16 for `>`. Only the keys of backups have rules of their own, as a part of that format.
- */
+/** Decodes the text files that people write. They are UTF-8, with or without a byte order mark, which is dropped. */
 
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
-
-/** Why a file is no text. The message never shows its content. */
+/** A file is not UTF-8. The message never shows its content. */
 export class EncodingError extends Error {
-  /** The first line that is not UTF-8, counted from 1. Undefined for another fault. */
+  /** The first such line, counted from 1. Undefined for a stream. */
   readonly line: number | undefined
 
-  constructor(why: string, line?: number) {
-    super(`${why}; save the file as UTF-8`)
+  constructor(line?: number) {
+    super('not UTF-8; save the file as UTF-8')
     this.line = line
   }
 }
 
+const newDecoder = () => new TextDecoder('utf-8', { fatal: true })
+const decoder = newDecoder()
+
 /**
- * Refuses any other encoding, because a wrong guess would change the text.
- *
- * @example textOf(Buffer.from('\ufeffa', 'utf16le')) // 'a'
+ * @example textOf(Buffer.from('\ufeffa')) // 'a'
  * @throws EncodingError
  */
 export function textOf(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes)
-  const text = decoded(bytes, encoding)
+  const text = decoded(decoder, bytes)
   if (text !== undefined) return text
-  throw encoding === 'utf-8' ? new EncodingError('not UTF-8', firstInvalidLine(bytes)) : invalid(encoding)
+  const lines = Buffer.from(bytes).toString('latin1').split('\n')
+  throw new EncodingError(1 + lines.findIndex(line => decoded(decoder, Buffer.from(line, 'latin1')) === undefined))
+}
+
+/** `textOf` for a stream. Rejects with EncodingError. */
+export async function* textChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const own = newDecoder()
+  const next = (chunk?: Uint8Array): string => {
+    const text = decoded(own, chunk, chunk !== undefined)
+    if (text === undefined) throw new EncodingError()
+    return text
+  }
+  for await (const chunk of chunks) yield next(chunk)
+  yield next()
+}
+
+function decoded(by: typeof decoder, bytes: Uint8Array | undefined, stream = false): string | undefined {
+  // UTF-16 without a byte order mark is valid UTF-8, with a zero beside each letter.
+  if (bytes?.includes(0)) return undefined
+  try {
+    return by.decode(bytes, { stream })
+  } catch (error) {
+    if (error instanceof TypeError) return undefined
+    throw error
+  }
 }
 
 /**
  * For a secret, which may be random bytes: it never throws, and invalid bytes become U+FFFD.
- * Peers of different releases must get the same text from a file, so these rules must not change.
+ * The keys of stored data derive from this text, so these rules must not change.
  */
 export function secretTextOf(bytes: Uint8Array): string {
   const [a, b, c, d] = bytes
@@ -47,73 +66,3 @@ export function isMisread(text: string): boolean {
 
 /** Follows the name of a variable. The value stays in use, since a fleet may have run with it. */
 export const MISREAD = 'has bytes that are not UTF-8 text, so its value is probably wrong. Save its file as UTF-8'
-
-/**
- * Converts UTF-16 to UTF-8. Other bytes stay as they are, such as those of a key store in PKCS#12.
- * @throws EncodingError
- */
-export function asUtf8(bytes: Uint8Array): Buffer {
-  return Buffer.from(encodingOf(bytes) === 'utf-8' ? bytes : textOf(bytes))
-}
-
-/** `asUtf8` for a stream. It holds back no whole line. Rejects with EncodingError. */
-export async function* chunksAsUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let start = Buffer.alloc(0)
-  let convert: Converter | undefined
-  for await (const chunk of chunks) {
-    if (convert !== undefined) yield convert(chunk)
-    else {
-      start = Buffer.concat([start, chunk])
-      if (start.length < 4 && !start.includes(LINE_FEED)) continue
-      convert = converterFrom(encodingOf(start))
-      yield convert(start)
-    }
-  }
-  yield convert === undefined ? asUtf8(start) : convert()
-}
-
-const LINE_FEED = 0x0a
-
-/** A call without a chunk ends the text. */
-type Converter = (chunk?: Buffer) => Buffer
-
-function converterFrom(encoding: Encoding): Converter {
-  if (encoding === 'utf-8') return (chunk = Buffer.alloc(0)) => chunk
-  const decoder = new TextDecoder(encoding, { fatal: true })
-  return chunk => {
-    try {
-      return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }))
-    } catch {
-      throw invalid(encoding)
-    }
-  }
-}
-
-/** These files begin with an ASCII character. Without a byte order mark, its zero bytes reveal the encoding. */
-function encodingOf([a, b, c, d]: Uint8Array): Encoding {
-  if ((a === 0 && b === 0) || (b === 0 && c === 0 && d === 0) || (a === 0xff && b === 0xfe && c === 0 && d === 0))
-    throw new EncodingError('the encoding is UTF-32')
-  if ((a === 0xff && b === 0xfe) || b === 0) return 'utf-16le'
-  return (a === 0xfe && b === 0xff) || (a === 0 && b !== undefined) ? 'utf-16be' : 'utf-8'
-}
-
-function decoded(bytes: Uint8Array, encoding: Encoding): string | undefined {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch (error) {
-    if (error instanceof TypeError) return undefined
-    throw error
-  }
-}
-
-function invalid(encoding: Encoding): EncodingError {
-  return new EncodingError(`the text is not valid ${encoding.toUpperCase()}`)
-}
-
-function firstInvalidLine(bytes: Uint8Array): number {
-  for (let from = 0, line = 1; ; line++) {
-    const end = bytes.indexOf(LINE_FEED, from)
-    if (end < 0 || decoded(bytes.subarray(from, end), 'utf-8') === undefined) return line
-    from = end + 1
-  }
-}

@@ -5,7 +5,7 @@
  * - A certificate that other peers will refuse (expired, of one usage only, without its intermediate) is a warning.
  */
 import { X509Certificate } from 'node:crypto'
-import { asUtf8 } from '../../lib/platform/text-file.js'
+import { textOf } from '../../lib/platform/text-file.js'
 import type { TlsOptions } from './tcp-options.js'
 
 const BLOCK = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]+-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g
@@ -14,7 +14,7 @@ const USAGES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as c
 
 /** @example 'tls.ca holds no certificate: it is in DER; convert it to PEM (openssl x509 -inform DER)' */
 export function caError({ ca }: TlsOptions): string | undefined {
-  const text = textOf(ca)
+  const text = pemText(ca)
   // OpenSSL reads no certificate if more text follows its last line without a line end.
   if (/-----END [A-Z0-9 ]+-----[^\r\n]*-----BEGIN/.test(text))
     return 'tls.ca has two certificates on one line: put a line end between them'
@@ -33,7 +33,7 @@ function causeOf(ca: string | Uint8Array, text: string): string {
 
 /** Why other peers will refuse the certificate. @param now milliseconds since 1970 */
 export function warningsAboutCertificate({ cert, ca }: TlsOptions, now: number): readonly string[] {
-  const [own, ...others] = certificatesIn(textOf(cert))
+  const [own, ...others] = certificatesIn(pemText(cert))
   if (own === undefined) return []
   const warnings: string[] = []
   const warn = (what: string) => warnings.push(`tls.cert ${nameOf(own.subject)} ${what}: other peers refuse it`)
@@ -43,7 +43,7 @@ export function warningsAboutCertificate({ cert, ca }: TlsOptions, now: number):
   const usages: readonly string[] | undefined = own.keyUsage
   for (const [usage, id] of Object.entries(USAGES))
     if (usages !== undefined && !usages.includes(id)) warn(`lacks the key usage for ${usage} authentication`)
-  const missing = missingIssuer(own, others, certificatesIn(textOf(ca)))
+  const missing = missingIssuer(own, others, certificatesIn(pemText(ca)))
   if (missing !== undefined) warn(`needs its issuer ${nameOf(missing)}, which is neither in tls.cert nor in tls.ca`)
   return warnings
 }
@@ -80,6 +80,6 @@ function nameOf(name: string | undefined): string {
   return `(${(name ?? '').split('\n').join(', ')})`
 }
 
-function textOf(pem: string | Uint8Array): string {
-  return typeof pem === 'string' ? pem : asUtf8(pem).toString('latin1')
+function pemText(pem: string | Uint8Array): string {
+  return typeof pem === 'string' ? pem : textOf(pem)
 }

@@ -13,7 +13,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.js'
 import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { chunksAsUtf8, EncodingError } from '../../platform/text-file.js'
+import { EncodingError, textOf } from '../../platform/text-file.js'
 import { sameAcl, type TreeCopy } from './tree-copy.js'
 
 const FORMAT = 'vivarium-export'
@@ -36,10 +36,8 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
   const parser = new ExportParser()
   let number = 1
   try {
-    for await (const line of linesIn(chunksAsUtf8(chunks))) {
-      if (!isUtf8(line)) throw new EncodingError('not UTF-8')
-      // Trimming also removes a byte order mark and a carriage return.
-      const text = line.toString().trim()
+    for await (const line of linesIn(chunks)) {
+      const text = textOf(line).trim()
       if (text !== '') parser.add(text)
       number++
     }

@@ -26,7 +26,6 @@ import { REJOINING, SUPERSEDED } from '../../storage/level/level-location.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
 import { chunksOf } from '../../storage/snapshot-chunks.js'
 import { type FlagValues, refuse } from '../command.js'
-import { textOrLatin1 } from '../zoo-cfg/properties.js'
 import { withOwnBusKeys } from './bus-keys.js'
 import type { directoryFlags } from './import-flags.js'
 import { ancestorsOf, differingPaths, EMPTY_ZNODE, listed, noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
@@ -175,7 +174,7 @@ export function unwritable(dataDir: string): (cause: Error) => never {
 
 function peerOf(flags: DirectoryFlags, dataDir: string): PeerId {
   const myid = path.join(dataDir, 'myid')
-  const id = flags.id ?? (existsSync(myid) ? Number(textOrLatin1(readFileSync(myid))) : 1)
+  const id = flags.id ?? (existsSync(myid) ? Number(readFileSync(myid, 'utf8')) : 1)
   return isPeerId(id) ? id : refuse(`${myid} has no id from 1 to ${MAX_PEER_ID}. Name one with --id`)
 }
 

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream'
 import { skip } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { chunksAsUtf8 } from '../../platform/text-file.js'
+import { textChunks } from '../../platform/text-file.js'
 import {
   type Call,
   type Command,
@@ -101,11 +101,10 @@ export class Shell {
 
   async *#scriptLines(): AsyncGenerator<string> {
     const { stdin } = this.#call
-    const input = Readable.from(chunksAsUtf8(stdin))
+    const input = Readable.from(textChunks(stdin))
     const { signal } = this.#ending
     try {
-      for await (const line of createInterface({ input, signal, crlfDelay: Number.POSITIVE_INFINITY }))
-        yield line.replace(/^\uFEFF/, '')
+      yield* createInterface({ input, signal, crlfDelay: Number.POSITIVE_INFINITY })
     } catch (error) {
       throw undecodable('standard input', error)
     } finally {

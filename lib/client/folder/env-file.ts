@@ -84,8 +84,10 @@ export function formatEnv(value: unknown): string {
 }
 
 function quote(name: string, text: string): string {
-  if (/[\r\p{Surrogate}]/u.test(text))
-    throw new FileFault(`${name} has a carriage return or half of a surrogate pair, which an .env file cannot hold`)
+  if (/[\r\0\p{Surrogate}]/u.test(text))
+    throw new FileFault(
+      `${name} has a carriage return, a NUL or half of a surrogate pair, which an .env file cannot hold`,
+    )
   if (!/[\n"'`#\\]/.test(text) && text === text.trim() && !ODD_START.test(text) && !ODD_END.test(text)) return text
   const sign = ["'", '`'].find(sign => !text.includes(sign))
   if (sign !== undefined) return `${sign}${text}${sign}`

@@ -113,8 +113,7 @@ export class FolderSide {
       return { fingerprint, content: new FileFault(`${size} bytes; at most ${FILE_BYTES_MAX} are read`) }
     try {
       const [bytes, format] = [await readFile(join(this.root, name)), formatOf(basename(name))!]
-      // In UTF-16, a zero byte may follow the line end.
-      const endsWithinLine = format !== 'json' && !/[\r\n]\0?$/.test(bytes.subarray(-2).toString('latin1'))
+      const endsWithinLine = format !== 'json' && !/[\r\n]/.test(bytes.subarray(-1).toString())
       let warning: FileFault | undefined
       const content = await jsonOf(bytes, format, found => (warning = found))
       return { fingerprint, content, warning, endsWithinLine }

@@ -4,25 +4,39 @@
  * - A number that JavaScript would change and a name with two values are errors, because the loss would go unnoticed.
  * - A file may have comments and trailing commas. A znode may not, because its readers use `JSON.parse`.
  */
+import { type Node, type ParseOptions, parseTree, printParseErrorCode, visit } from 'jsonc-parser'
 import { faultAt, shown, type Warn } from './file-fault.js'
 import { checkNumber, DEPTH_MAX, TOO_DEEP } from './value-checks.js'
 
-const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
-const WORD = /true|false|null/y
-const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y
-const SPACE = /[ \t\r\n]*/y
-const COMMENT = /\/\/[^\r\n]*|\/\*[\s\S]*?\*\//y
-const FOUND = /[\w.+-]{1,30}|\/[/*]|[\s\S]/y
-const A_NAME = 'a name in double quotes'
+/** No cause quotes the text, which may be a password. */
+const CAUSES: Record<ReturnType<typeof printParseErrorCode>, string> = {
+  InvalidSymbol: 'unexpected text; names and strings need double quotes',
+  InvalidNumberFormat: 'the number is not valid',
+  UnexpectedEndOfNumber: 'the number is not complete',
+  PropertyNameExpected: 'expected a name in double quotes',
+  ValueExpected: 'expected a value',
+  ColonExpected: 'expected ":"',
+  CommaExpected: 'expected ","',
+  CloseBraceExpected: 'expected "," or "}"',
+  CloseBracketExpected: 'expected "," or "]"',
+  EndOfFileExpected: 'expected the end of the file',
+  InvalidCommentToken: 'JSON has no comments',
+  UnexpectedEndOfComment: 'the comment is not closed',
+  UnexpectedEndOfString: 'the string is not closed',
+  InvalidUnicode: '\\u must be followed by four hexadecimal digits; write \\\\ for a backslash',
+  InvalidEscapeCharacter: 'the string has an unknown escape; write \\\\ for a backslash',
+  InvalidCharacter: 'the string has a control character; write \\t for a tab',
+  '<unknown ParseErrorCode>': 'not JSON',
+}
 
 /**
  * The value of a JSON text, as `JSON.parse` gives it.
  *
  * @example parseJson('{ "burst": 100 }') // { burst: 100 }
- * @throws FileFault such as `line 2, column 9: expected a value, found "abc"`
+ * @throws FileFault such as `line 2, column 9: expected a value`
  */
 export function parseJson(text: string, warn?: Warn): unknown {
-  return JSON.parse(new Checker(text, false, warn).checked())
+  return parse(text, { disallowComments: true }, warn)
 }
 
 /**
@@ -31,134 +45,40 @@ export function parseJson(text: string, warn?: Warn): unknown {
  * @example parseJsonFile('[1, 2,] // ports') // [1, 2]
  */
 export function parseJsonFile(text: string, warn?: Warn): unknown {
-  return JSON.parse(new Checker(text, true, warn).checked())
+  return parse(text, { allowTrailingComma: true }, warn)
 }
 
-class Checker {
-  readonly #text: string
-  readonly #isFile: boolean
-  readonly #warn: Warn | undefined
-  /** The ranges of comments and trailing commas. */
-  readonly #extras: (readonly [start: number, end: number])[] = []
-  #at = 0
-
-  constructor(text: string, isFile: boolean, warn: Warn | undefined) {
-    this.#text = text
-    this.#isFile = isFile
-    this.#warn = warn
+function parse(text: string, options: ParseOptions, warn: Warn | undefined): unknown {
+  checkSyntax(text, options)
+  const sourceOf = ({ offset, length }: Node) => text.slice(offset, offset + length)
+  const read = (node: Node): unknown => {
+    if (node.type === 'number') checkNumber(sourceOf(node), text, node.offset, warn)
+    if (node.type === 'array') return node.children!.map(read)
+    if (node.type !== 'object') return node.value
+    const earlier = new Map<string, string>()
+    const fields = node.children!.map(({ children, offset }) => {
+      const [{ value: name }, value] = children as [Node, Node]
+      const source = sourceOf(value)
+      // By a convention of package.json, the name "//" marks a comment.
+      if (name !== '//' && (earlier.get(name) ?? source) !== source)
+        throw faultAt(text, offset, `the name ${JSON.stringify(shown(name))} is given twice; delete one`)
+      earlier.set(name, source)
+      return [name, read(value)]
+    })
+    return Object.fromEntries(fields)
   }
+  return read(parseTree(text, undefined, options)!)
+}
 
-  /** The text as plain JSON. */
-  checked(): string {
-    this.#space()
-    this.#value(0)
-    this.#space()
-    if (this.#at < this.#text.length) this.#fail('the end of the file')
-    let json = ''
-    let from = 0
-    for (const [start, end] of this.#extras.sort(([a], [b]) => a - b)) {
-      json += this.#text.slice(from, start)
-      from = end
-    }
-    return json + this.#text.slice(from)
+/** The parser would go on after an error, and overflow the stack with a deep value. */
+function checkSyntax(text: string, options: ParseOptions): void {
+  let depth = 0
+  const begin = (offset: number): void => {
+    if (++depth > DEPTH_MAX) throw faultAt(text, offset, TOO_DEEP)
   }
-
-  #value(depth: number): void {
-    const first = this.#text[this.#at]
-    if (first === '{' || first === '[') this.#list(first === '{' ? '}' : ']', depth + 1)
-    else if (first === '"') this.#string('a value')
-    else if (this.#match(WORD) === undefined) this.#number()
+  const end = () => void depth--
+  const onError = (code: number, offset: number): never => {
+    throw faultAt(text, offset, CAUSES[printParseErrorCode(code)])
   }
-
-  #list(end: '}' | ']', depth: number): void {
-    if (depth > DEPTH_MAX) throw faultAt(this.#text, this.#at, TOO_DEEP)
-    const fields = end === '}' ? new Map<string, string>() : undefined
-    this.#at++
-    this.#space()
-    if (this.#take(end)) return
-    for (;;) {
-      if (fields === undefined) this.#value(depth)
-      else this.#field(fields, depth)
-      this.#space()
-      const comma = this.#at
-      if (!this.#take(',')) break
-      this.#space()
-      if (this.#isFile && this.#text[this.#at] === end) {
-        this.#extras.push([comma, comma + 1])
-        break
-      }
-    }
-    if (!this.#take(end)) this.#fail(`"," or "${end}"`)
-  }
-
-  /** @param fields the text of each earlier value of the object, by name */
-  #field(fields: Map<string, string>, depth: number): void {
-    const start = this.#at
-    this.#string(A_NAME)
-    const name: string = JSON.parse(this.#text.slice(start, this.#at))
-    this.#space()
-    if (!this.#take(':')) this.#fail('":"')
-    this.#space()
-    const valueStart = this.#at
-    this.#value(depth)
-    const value = this.#text.slice(valueStart, this.#at)
-    // By a convention of package.json, the name "//" marks a comment.
-    if (name !== '//' && (fields.get(name) ?? value) !== value)
-      throw faultAt(this.#text, start, `the name ${JSON.stringify(shown(name))} is given twice; delete one`)
-    fields.set(name, value)
-  }
-
-  #space(): void {
-    this.#match(SPACE)
-    while (this.#isFile && this.#text[this.#at] === '/') {
-      const start = this.#at
-      if (this.#match(COMMENT) === undefined) {
-        if (this.#text[start + 1] === '*') throw faultAt(this.#text, start, 'the comment is not closed')
-        return
-      }
-      this.#extras.push([start, this.#at])
-      this.#match(SPACE)
-    }
-  }
-
-  #string(expected: string): void {
-    if (!this.#take('"')) this.#fail(expected)
-    while (!this.#take('"')) {
-      if (this.#match(ESCAPE) !== undefined) continue
-      // Control characters, such as line ends, are not allowed in a string. NaN is the end of the text.
-      if (this.#text[this.#at] === '\\' || !(this.#text.charCodeAt(this.#at) >= 0x20))
-        this.#fail('the rest of a string')
-      this.#at++
-    }
-  }
-
-  #number(): void {
-    const start = this.#at
-    const literal = this.#match(NUMBER)
-    if (literal === undefined) return this.#fail('a value')
-    checkNumber(literal, this.#text, start, this.#warn)
-  }
-
-  #take(character: string): boolean {
-    if (this.#text[this.#at] !== character) return false
-    this.#at++
-    return true
-  }
-
-  #match(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#at
-    const match = pattern.exec(this.#text)?.[0]
-    this.#at += match?.length ?? 0
-    return match
-  }
-
-  #fail(expected: string): never {
-    const start = this.#at
-    const found = this.#match(FOUND)
-    const comment = !this.#isFile && (found === '//' || found === '/*') ? ' (JSON has no comments)' : ''
-    // A word may be a password, unless it is in the place of a name.
-    const token = expected !== A_NAME && /[\p{L}\p{N}]/u.test(found ?? '') ? 'unquoted text' : JSON.stringify(found)
-    const what = found === undefined ? 'the end of the file' : token
-    throw faultAt(this.#text, start, `expected ${expected}, found ${what}${comment}`)
-  }
+  visit(text, { onObjectBegin: begin, onArrayBegin: begin, onObjectEnd: end, onArrayEnd: end, onError }, options)
 }

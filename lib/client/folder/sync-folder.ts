@@ -16,7 +16,7 @@ export type { SyncFolderOptions }
  * Which files it reads:
  * - It reads `.json`, `.yaml`, `.yml`, `.toml`, `.env` and `.env.NAME`, in upper or lower case. The ending decides, so
  *   `.env.yaml` is YAML. Znodes with other names are never touched.
- * - A file may be UTF-8 or UTF-16, with or without a byte order mark, and with any kind of line end.
+ * - A file must be UTF-8, with or without a byte order mark, and with any kind of line end.
  * - It skips other hidden files, `node_modules`, and backups or unfinished files such as `.env.save.1`.
  * - A link whose target is missing keeps its znodes, and is a problem of the pass. To delete them, delete the link.
  * - If a YAML, TOML or `.env` file ends within a line, the sync waits a second longer than `settleMs`. It finds changes

@@ -31,8 +31,8 @@ export const CLIENT_AUTH_MODES = ['need', 'want', 'none'] as const
 /**
  * The option `clientPort.tls`.
  *
- * - PEM may have keys, also encrypted ones, and certificates in any order. PKCS#12 may use AES and PBMAC1, or 3DES and
- *   RC2. For JKS and JCEKS, the error has the `keytool` command that converts the file.
+ * - PEM may have keys, also encrypted ones, and certificates in any order. PKCS#12 may use AES and PBMAC1, or 3DES.
+ *   For JKS, JCEKS and RC2, the error has the command that converts the file.
  * - Of several keys in a store, the first one with a certificate is used. Opening a changed PKCS#12 file blocks the
  *   peer's thread, for about half a second with the defaults of an older keytool.
  * - Only `ca` is trusted. It may hold roots, intermediate authorities, and the clients' own certificates.

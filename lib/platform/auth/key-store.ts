@@ -6,7 +6,7 @@
  * ZooKeeper: X509Util, PemReader.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { asUtf8 } from '../text-file.js'
+import { textOf } from '../text-file.js'
 import { Der, Tag, unusable } from './der.js'
 import { type Pkcs12Entry, readPkcs12 } from './pkcs12.js'
 import { WRONG_PASSWORD } from './pkcs12-ciphers.js'
@@ -56,18 +56,18 @@ export function keyAndChain({ keys, certificates }: Omit<Store, 'trusted'>): Key
 }
 
 export function readStore(content: string | Uint8Array, password = ''): Store {
-  const bytes = utf8Of(Buffer.from(content))
+  const bytes = Buffer.from(content)
   if (bytes.length === 0) throw unusable('it is empty')
   const format = javaFormats.get(bytes.toString('hex', 0, 4))
   if (format !== undefined) throw unusable(`it is in Java's format ${format}; convert it to PKCS#12: ${CONVERSION}`)
   if (bytes.includes('-----BEGIN ')) return fromPem(bytes, password)
   if (bytes[0] === Tag.sequence && new Der(bytes).at(0).tag === Tag.integer) return fromPkcs12(bytes, password)
-  throw unusable('it is neither PEM nor PKCS#12')
+  throw unusable('it is neither PEM nor PKCS#12; save a PEM file as UTF-8')
 }
 
 /** The blocks whose label ends in `kind`. Text around them, line ends and indentation do not matter. */
 export function pemBlocks(content: Buffer, kind: 'CERTIFICATE' | 'PRIVATE KEY' | 'CRL'): string[] {
-  const [, ...parts] = utf8Of(content).toString('latin1').split('-----BEGIN ')
+  const [, ...parts] = pemText(content).split('-----BEGIN ')
   return parts.flatMap(part => {
     const [label = '', body = '', end] = part.split('-----', 3)
     if (end !== `END ${label}`) throw unusable('a PEM block in it is cut off')
@@ -79,9 +79,9 @@ export function pemBlocks(content: Buffer, kind: 'CERTIFICATE' | 'PRIVATE KEY' |
   })
 }
 
-function utf8Of(content: Buffer): Buffer {
+function pemText(content: Buffer): string {
   try {
-    return asUtf8(content)
+    return textOf(content)
   } catch (error) {
     throw unusable((error as Error).message)
   }

@@ -1,12 +1,11 @@
 /**
  * The password-based cryptography of a PKCS#12 file: the integrity check, and the decryption of its parts.
  *
- * - Current tools use PBES2 with AES. Older ones use 3DES for keys and RC2 for certificates.
+ * - Current tools use PBES2 with AES. Older ones use 3DES for keys and RC2, which Node.js lacks, for certificates.
  * Source: RFC 7292, appendices B and C; RFC 8018; RFC 9579 for PBMAC1.
  */
 import { createDecipheriv, createHmac, hash as digest, pbkdf2Sync } from 'node:crypto'
 import { type Der, Tag, unusable } from './der.js'
-import { decryptRc2 } from './rc2.js'
 
 export const WRONG_PASSWORD = 'its password is wrong or missing, or it is damaged'
 /** keytool uses up to 100,000. The derivation blocks the event loop. */
@@ -38,11 +37,11 @@ const pbes2Ciphers = new Map([
   ['2.16.840.1.101.3.4.1.42', { cipher: 'aes-256-cbc', keyBytes: 32 }],
   ['1.2.840.113549.3.7', { cipher: 'des-ede3-cbc', keyBytes: 24 }],
 ])
-const olderCiphers = new Map([
-  ['1.2.840.113549.1.12.1.3', { cipher: 'des-ede3-cbc', keyBytes: 24 }],
-  ['1.2.840.113549.1.12.1.5', { cipher: 'rc2', keyBytes: 16 }],
-  ['1.2.840.113549.1.12.1.6', { cipher: 'rc2', keyBytes: 5 }],
-])
+const olderCiphers = new Map([['1.2.840.113549.1.12.1.3', { cipher: 'des-ede3-cbc', keyBytes: 24 }]])
+const RC2 = ['1.2.840.113549.1.12.1.5', '1.2.840.113549.1.12.1.6']
+const FROM_RC2 =
+  'keytool -importkeystore -srckeystore OLD -destkeystore NEW.p12 (Java 11.0.12 or later), ' +
+  'or openssl pkcs12 -legacy -in OLD -out NEW.pem'
 const Purpose = { key: 1, iv: 2, mac: 3 } as const
 
 interface Derivation {
@@ -80,8 +79,8 @@ function olderMacKey(macData: Der, password: string) {
 
 /** Padding may follow the plain text. @throws BAD_OPTIONS */
 export function decrypt(algorithm: Der, encrypted: Buffer, password: string): Buffer {
+  if (RC2.includes(algorithm.at(0).oid)) throw unusable(`it is encrypted with RC2; convert it: ${FROM_RC2}`)
   const { cipher, key, iv } = (algorithm.at(0).oid === PBES2 ? pbes2Keys : olderKeys)(algorithm, password)
-  if (cipher === 'rc2') return decryptRc2(key, iv, encrypted)
   try {
     const decipher = createDecipheriv(cipher, key, iv)
     return Buffer.concat([decipher.update(encrypted), decipher.final()])

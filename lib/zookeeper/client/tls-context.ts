@@ -10,7 +10,7 @@ import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { fileOf, passwordInFile, TLS_FILE_BYTES_MAX, type TlsSource } from '../../platform/auth/client-tls.js'
 import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.js'
 import type { Logger } from '../../platform/logger.js'
-import { asUtf8 } from '../../platform/text-file.js'
+import { textOf } from '../../platform/text-file.js'
 import type { ConnectTlsOptions } from './connect-options.js'
 
 /** Returns a function that gives the current context. @throws BAD_OPTIONS if the first one cannot be made */
@@ -52,7 +52,7 @@ function contextOf(tls: ConnectTlsOptions): SecureContext {
   )
   const trusted = (store: TlsSource) => opened('ca', store, content => readTrustStore(content, caPassphrase)) ?? []
   const ca = tls.ca && [tls.ca].flat().flatMap(trusted)
-  const [cert, key] = (['cert', 'key'] as const).map(name => opened(name, tls[name], asUtf8))
+  const [cert, key] = (['cert', 'key'] as const).map(name => opened(name, tls[name], textOf))
   const own = opened('pfx', tls.pfx, content => readKeyStore(content, passphrase)) ?? { cert, key, passphrase }
   return read('tls', () => createSecureContext({ ...own, ca } as SecureContextOptions))
 }

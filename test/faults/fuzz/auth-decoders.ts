@@ -36,7 +36,7 @@ export const authDecoders: readonly Decoder[] = [
   { name: 'X.509 subject', samples: () => [certificate()], decode: subjectOf, isTyped: inFile },
   {
     name: 'PKCS#12',
-    samples: () => ['aes', 'rc2', '3des', 'plain'].map(store),
+    samples: () => ['aes', '3des', 'plain'].map(store),
     decode: bytes => readPkcs12(bytes, 'fuzz'),
     isTyped: inFile,
   },

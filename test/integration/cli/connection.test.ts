@@ -6,7 +6,7 @@ import { expect } from 'chai'
 import { Peer, start } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
-import { SAVED } from '../../support/saved-text.js'
+import { NOT_UTF8, withMarkAndCrLf as saved } from '../../support/saved-text.js'
 import { Workplace } from './servers.js'
 
 describe('the connection of a command', function () {
@@ -50,50 +50,51 @@ describe('the connection of a command', function () {
     ])
   })
 
-  for (const [encoding, saved] of SAVED)
-    it(`reads every text file in ${encoding}`, async () => {
-      const own = authority.issue({ commonName: 'carol' })
-      const key = createPrivateKey(own.key).export({ type: 'pkcs8', format: 'pem', cipher: 'aes128', passphrase: 'só' })
-      const files = {
-        TLS_CA: authority.cert,
-        TLS_CERT: own.cert,
-        TLS_KEY: `${key}`,
-        TLS_PASSPHRASE_FILE: 'só\n',
-        SASL_FILE: 'bob:pass word\n',
-        AUTH_FILE: 'digest:zoë:x\n',
-      }
-      const paths = Object.entries(files).map(([name, text]) => [name, file(name, saved(text))] as const)
-      const identities = [0, 'digest:zoë', 'sasl:bob', 'x509:CN=carol']
-      const env = {
-        ...Object.fromEntries(paths.map(([name, path]) => [`VIVARIUM_${name}`, path])),
-        VIVARIUM_SERVER: '',
-        VIVARIUM_CONNECT: `127.0.0.1:${port}`,
-      }
-      expect(await reported('whoami', { env })).to.include.members(identities)
-      const flags = paths.map(([name, path]) => `--${name.toLowerCase().replaceAll('_', '-')} ${path}`)
-      expect(await reported(`whoami -s 127.0.0.1:${port} ${flags.join(' ')}`)).to.include.members(identities)
-      await using started = await start({ env, wait: true })
-      expect((await started.whoAmI()).map(({ user }) => user)).to.include.members(['zoë', 'bob', 'CN=carol'])
+  it('reads every text file with a byte order mark and CRLF', async () => {
+    const own = authority.issue({ commonName: 'carol' })
+    const key = createPrivateKey(own.key).export({ type: 'pkcs8', format: 'pem', cipher: 'aes128', passphrase: 'só' })
+    const files = {
+      TLS_CA: authority.cert,
+      TLS_CERT: own.cert,
+      TLS_KEY: `${key}`,
+      TLS_PASSPHRASE_FILE: 'só\n',
+      SASL_FILE: 'bob:pass word\n',
+      AUTH_FILE: 'digest:zoë:x\n',
+    }
+    const paths = Object.entries(files).map(([name, text]) => [name, file(name, saved(text))] as const)
+    const identities = [0, 'digest:zoë', 'sasl:bob', 'x509:CN=carol']
+    const env = {
+      ...Object.fromEntries(paths.map(([name, path]) => [`VIVARIUM_${name}`, path])),
+      VIVARIUM_SERVER: '',
+      VIVARIUM_CONNECT: `127.0.0.1:${port}`,
+    }
+    expect(await reported('whoami', { env })).to.include.members(identities)
+    const flags = paths.map(([name, path]) => `--${name.toLowerCase().replaceAll('_', '-')} ${path}`)
+    expect(await reported(`whoami -s 127.0.0.1:${port} ${flags.join(' ')}`)).to.include.members(identities)
+    await using started = await start({ env, wait: true })
+    expect((await started.whoAmI()).map(({ user }) => user)).to.include.members(['zoë', 'bob', 'CN=carol'])
 
-      const [ca, cert, locked, passphrase] = paths.map(([, file]) => ({ file }))
-      const clientPort = { port: 0, tls: { ca, cert, key: locked, passphrase } }
-      const transport = tcp({ port: 0, tls: { ca: saved(authority.cert), cert: saved(own.cert), key: saved(own.key) } })
-      await (await Peer.open({ id: 1, dataDir: ':memory:', clientPort })).close()
-      await transport.close()
+    const [ca, cert, locked, passphrase] = paths.map(([, file]) => ({ file }))
+    const clientPort = { port: 0, tls: { ca, cert, key: locked, passphrase } }
+    const transport = tcp({ port: 0, tls: { ca: saved(authority.cert), cert: saved(own.cert), key: saved(own.key) } })
+    await (await Peer.open({ id: 1, dataDir: ':memory:', clientPort })).close()
+    await transport.close()
 
-      expect(await reported('multi', { stdin: saved('create /text é\n') })).to.deep.equal([0, '/text'])
-      const exported = saved((await place.run('export /text')).stdout)
-      expect((await place.run('import - --to /copy --yes', { stdin: exported })).code).to.equal(0)
-      const script = saved('get /copy\ndelete /text\ndelete /copy\n')
-      expect(await reported('shell', { stdin: script })).to.deep.equal([0, 'é'])
-    })
+    expect(await reported('multi', { stdin: saved('create /text é\n') })).to.deep.equal([0, '/text'])
+    const exported = saved((await place.run('export /text')).stdout)
+    const { code, stderr } = await place.run('import - --to /copy --yes', { stdin: exported })
+    expect(code, stderr).to.equal(0)
+    const script = saved('get /copy\ndelete /text\ndelete /copy\n')
+    expect(await reported('shell', { stdin: script })).to.deep.equal([0, 'é'])
+  })
 
-  it('names the encoding of a file that it cannot read', async () => {
-    const utf32 = Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])
-    for (const line of ['multi', 'shell', 'import -', `ls --tls-ca ${file('wide', utf32)}`])
-      expect((await reported(line, { stdin: utf32 })).join(), line).to.match(/^6[45],.*UTF-32; save the file as UTF-8/)
-    const { code, stderr } = await place.run('multi', { stdin: Buffer.from('create /latin é', 'latin1') })
-    expect([code, /line 1: VALUE is not UTF-8/.test(stderr)]).to.deep.equal([64, true])
+  it('says how to save a file that is not UTF-8', async () => {
+    const wide = NOT_UTF8[0]![1]('create /wide\n')
+    const pem = file('wide', NOT_UTF8[0]![1](authority.cert))
+    for (const line of ['multi', 'shell', 'import -', `ls --tls-ca ${pem}`, `ls --tls-cert ${pem} --tls-key ${pem}`])
+      expect((await reported(line, { stdin: wide })).join(), line).to.match(/^6[45],.*save (the|a PEM) file as UTF-8/)
+    const { code, stderr } = await place.run('multi', { stdin: Buffer.from('create /a\ncreate /latin é', 'latin1') })
+    expect([code, /line 2: not UTF-8/.test(stderr)]).to.deep.equal([65, true])
   })
 
   it('takes variables with line ends, as start() does, and VIVARIUM_CONNECT for a folder too', async () => {

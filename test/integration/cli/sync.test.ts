@@ -73,7 +73,7 @@ describe('vivarium sync', function () {
   it('names the line of a file that it cannot use, syncs the others, and ends with 1', async () => {
     write('a.json', '{ "a": 1, b }')
     write('b.toml', 'b = 1')
-    const fault = '/config/a.json: line 1, column 11: expected a name in double quotes, found "b"'
+    const fault = '/config/a.json: line 1, column 11: unexpected text; names and strings need double quotes'
     const { code, lines } = await syncConfig('--once')
     expect([code, ...[...lines].sort()]).to.deep.equal([1, fault, '/config/b.toml created'])
   })

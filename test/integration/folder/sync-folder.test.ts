@@ -399,7 +399,7 @@ describe('a folder that follows a subtree', () => {
     const { changes, problems } = await once(toFolder)
     expect(changes).to.deep.equal([])
     expect(problems.map(({ message }) => message)).to.deep.equal([
-      '/config/a.json: line 1, column 7: expected a value, found the end of the file',
+      '/config/a.json: line 1, column 7: expected a value',
       `${join(folder, 'c.toml')}: a TOML file is a table, so the znode must hold an object`,
     ])
     expect(file('a.json')).to.equal('1')

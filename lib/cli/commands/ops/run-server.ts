@@ -17,7 +17,7 @@ import { consoleLogger, type Logger } from '../../../platform/logger.js'
 import { hostAndPort } from '../../../zookeeper/server/listening.js'
 import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settings.js'
 import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
-import { inFile, textOrLatin1 } from '../../zoo-cfg/properties.js'
+import { cfgText, inFile } from '../../zoo-cfg/properties.js'
 import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
 import { raiseHeapGrowth } from './heap-growth.js'
 import { foldersOfZooKeeper, warnOfMissingImport } from './missing-import.js'
@@ -124,7 +124,7 @@ async function ended(peer: Peer, signal: AbortSignal): Promise<void> {
 }
 
 function textIn(file: string): string {
-  return textOrLatin1(bytesOf(file))
+  return cfgText(bytesOf(file))
 }
 
 function bytesOf(file: string): Buffer {

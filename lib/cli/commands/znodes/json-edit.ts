@@ -1,4 +1,5 @@
 /** Changes one field in the text of a valid JSON object. All else stays to the byte: order, spacing, long numbers. */
+import { type Node, parseTree } from 'jsonc-parser'
 
 interface Member {
   readonly name: string
@@ -45,34 +46,10 @@ function spliced(text: string, start: number, end: number, inserted: string): st
   return text.slice(0, start) + inserted + text.slice(end)
 }
 
+/** The parser's own `modify` rounds long numbers, ignores the indentation, and takes the first of two equal names. */
 function membersOf(text: string): Member[] {
-  const members: Member[] = []
-  let depth = 0
-  let isInString = false
-  let start = 0
-  let colon = 0
-  for (const { 0: token, index } of text.matchAll(/\\.|["{}[\]:,]/g)) {
-    if (token === '"') isInString = !isInString
-    if (isInString || token === '"') continue
-    if (token === '{' || token === '[') depth++
-    if (depth === 1 && token === ':') colon = index
-    else if (depth === 1) {
-      if (colon > start) members.push(memberAt(text, start, colon, index))
-      start = index + 1
-    }
-    if (token === '}' || token === ']') depth--
-  }
-  return members
-}
-
-function memberAt(text: string, start: number, colon: number, end: number): Member {
-  const name = text.slice(start, colon)
-  const value = text.slice(colon + 1, end)
-  return {
-    name: JSON.parse(name),
-    start: colon - name.trimStart().length,
-    nameEnd: start + name.trimEnd().length,
-    valueStart: end - value.trimStart().length,
-    end: colon + 1 + value.trimEnd().length,
-  }
+  return (parseTree(text)?.children ?? []).map(({ children, offset: start }) => {
+    const [name, { offset, length }] = children as [Node, Node]
+    return { name: name.value, start, nameEnd: start + name.length, valueStart: offset, end: offset + length }
+  })
 }

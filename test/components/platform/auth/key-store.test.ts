@@ -67,8 +67,7 @@ describe('key stores and trust stores', function () {
 
     for (const flags of [
       '',
-      '-legacy',
-      '-legacy -certpbe PBE-SHA1-RC2-128 -nomaciter',
+      '-legacy -descert -nomaciter',
       '-macalg sha512 -keypbe aes-128-cbc -certpbe des-ede3-cbc',
       '-nomac',
     ])
@@ -79,6 +78,19 @@ describe('key stores and trust stores', function () {
           expect(() => readKeyStore(store, 'wrong')).to.throw(flags === '-nomac' ? 'BAD_OPTIONS' : 'password is wrong')
         }
       })
+
+    it('are refused with RC2, and the command in the message converts them', () => {
+      for (const flags of ['-legacy -certpbe PBE-SHA1-RC2-128', '-legacy']) {
+        exported(`${flags} -out OLD`, 'changeit')
+        const command = 'pkcs12 -legacy -in OLD -out NEW.pem'
+        expect(() => readKeyStore(exported(flags, 'changeit'), 'changeit')).to.throw(`openssl ${command}`)
+        const converted = run(
+          'openssl',
+          `${command.replace('NEW.pem', '-')} -passin pass:changeit -passout pass:changeit`,
+        )
+        expect(readKeyStore(converted, 'changeit')).to.deep.equal(whole)
+      }
+    })
 
     describe('with PBMAC1', () => {
       const HMACS = { sha1: 7, sha256: 9, sha512: 11 }
@@ -148,8 +160,8 @@ describe('key stores and trust stores', function () {
       return readFileSync(join(cwd, 'store'))
     }
 
-    for (const flags of ['', '-J-Dkeystore.pkcs12.legacy'])
-      it(`keytool ${flags}${flags.includes('legacy') ? ' @long' : ''}`, () => {
+    for (const flags of ['', '-J-Dkeystore.pkcs12.certProtectionAlgorithm=PBEWithSHA1AndDESede'])
+      it(`keytool ${flags}${flags ? ' @long' : ''}`, () => {
         expect(readTrustStore(keytool(`${flags} -importcert -alias ca -file ca`), 'changeit')).to.deep.equal([
           authority.cert,
         ])
@@ -158,6 +170,15 @@ describe('key stores and trust stores', function () {
         expect(new X509Certificate(cert).subject).to.equal('CN=own')
         expect(readTrustStore(both, 'changeit')).to.deep.equal([authority.cert])
       })
+
+    it('RC2 is refused with the command that converts it @long', () => {
+      const store = keytool('-J-Dkeystore.pkcs12.legacy -importcert -file ca')
+      const command = '-importkeystore -srckeystore OLD -destkeystore NEW.p12'
+      expect(() => readTrustStore(store, 'changeit')).to.throw(`keytool ${command}`)
+      writeFileSync(join(cwd, 'OLD'), store)
+      run('keytool', `${command} -srcstorepass changeit -deststorepass changeit`)
+      expect(readTrustStore(readFileSync(join(cwd, 'NEW.p12')), 'changeit')).to.deep.equal([authority.cert])
+    })
 
     it('JKS is refused with the command that converts it', () => {
       const store = keytool('-importcert -file ca -storetype JKS')

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 import fc from 'fast-check'
 import { parseEnv } from '../../../../lib/client/folder/env-file.js'
 import { type FileFormat, formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.js'
+import { NOT_UTF8 } from '../../../support/saved-text.js'
 
 const read = async (text: string | Buffer, format: FileFormat): Promise<unknown> =>
   JSON.parse(await jsonOf(Buffer.from(text as string), format))
@@ -54,13 +55,15 @@ describe('a configuration file', () => {
       'with CRLF': Buffer.from(crlf),
       'with CR': Buffer.from(text.replaceAll('\n', '\r')),
       'with a byte order mark': Buffer.from(`\ufeff${crlf}`),
-      'in UTF-16': Buffer.from(`\ufeff${crlf}`, 'utf16le'),
-      'in UTF-16, big-endian': Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
-      'in UTF-16 without a mark': Buffer.from(text, 'utf16le'),
       'without a line end': Buffer.from(text.trimEnd()),
     }
     for (const [how, bytes] of Object.entries(saved))
       it(`in ${format} is read ${how}`, async () => expect(await read(bytes, format)).to.deep.equal(value))
+    for (const [encoding, saved] of NOT_UTF8)
+      it(`in ${format} is refused in ${encoding}`, async () => {
+        const found = await jsonOf(saved(text), format).catch(error => error.message)
+        expect(found).to.equal('line 1: not UTF-8; save the file as UTF-8')
+      })
     it(`in ${format} is refused in Windows-1252, with the line`, async () => {
       const found = await jsonOf(Buffer.from(text, 'latin1'), format).catch(error => error.message)
       expect(found).to.match(/^line [12]: not UTF-8; save the file as UTF-8$/)
@@ -103,8 +106,8 @@ describe('a configuration file', () => {
     ['env', 'A="x" y', 'line 1, column 6: unexpected text after the closing quote'],
     ['env', 'PASSWORD=a#b', 'line 1, column 11: a comment begins here; put the value in quotes'],
     ['env', 'PASSWORD=#kX9', 'line 1, column 10: a comment begins here; put the value in quotes'],
-    ['json', '[1,,]', 'line 1, column 4: expected a value, found ","'],
-    ['json', '[,]', 'line 1, column 2: expected a value, found ","'],
+    ['json', '[1,,]', 'line 1, column 4: expected a value'],
+    ['json', '[,]', 'line 1, column 2: expected a value'],
     ['json', '1 /* a', 'line 1, column 3: the comment is not closed'],
     ['yaml', '1: a\n"1": b', 'line 2, column 1: the name "1" is given twice; delete one'],
     ['yaml', 'a: &a [*a]', 'line 1, column 8: *a is within its own anchor, and JSON has no cycles'],

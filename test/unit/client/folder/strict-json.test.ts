@@ -34,15 +34,15 @@ describe('the JSON of configuration files', () => {
   })
 
   const refusals: readonly (readonly [text: string, reason: string])[] = [
-    ['{\n  "a": 1,\n}', 'line 3, column 1: expected a name in double quotes, found "}"'],
-    ['{\r\n  "a": yes }', 'line 2, column 8: expected a value, found unquoted text'],
-    ['{ // limits', 'line 1, column 3: expected a name in double quotes, found "//" (JSON has no comments)'],
-    ['{"a": 1 "b": 2}', 'line 1, column 9: expected "," or "}", found "\\""'],
-    ['["a\n"]', 'line 1, column 4: expected the rest of a string, found "\\n"'],
-    ['[1', 'line 1, column 3: expected "," or "]", found the end of the file'],
-    ['', 'line 1, column 1: expected a value, found the end of the file'],
+    ['{\n  "a": 1,\n}', 'line 3, column 1: expected a name in double quotes'],
+    ['{\r\n  "a": yes }', 'line 2, column 8: unexpected text; names and strings need double quotes'],
+    ['{ // limits', 'line 1, column 3: JSON has no comments'],
+    ['{"a": 1 "b": 2}', 'line 1, column 9: expected ","'],
+    ['["a\n"]', 'line 1, column 2: the string is not closed'],
+    ['[1', 'line 1, column 3: expected "," or "]"'],
+    ['', 'line 1, column 1: expected a value'],
     ['{"a": 1,\n "\\u0061": 2}', 'line 2, column 2: the name "a" is given twice; delete one'],
-    ['1 2', 'line 1, column 3: expected the end of the file, found unquoted text'],
+    ['1 2', 'line 1, column 3: expected the end of the file'],
     ['[1e999]', 'line 1, column 2: JavaScript would change this number; write it as a string'],
     ['1e-999', 'line 1, column 1: JavaScript would change this number; write it as a string'],
     ['18446744073709551615', 'line 1, column 1: JavaScript would change this number; write it as a string'],
@@ -64,6 +64,10 @@ describe('the JSON of configuration files', () => {
       }),
       { seed: 1, numRuns: 200 },
     )
+  })
+
+  it('takes __proto__ as any other name', () => {
+    expect(JSON.stringify(parseJsonFile('{"__proto__": {"a": 1}}'))).to.equal('{"__proto__":{"a":1}}')
   })
 
   it('may repeat a name if no value is lost', () => {
