@@ -146,8 +146,7 @@ export class VivariumStore implements Store {
     const limit = this.#limitOf === undefined ? this.#middleware.limit : await this.#limitOf(key)
     const known = limiters.rateOf(typeof limit === 'function' ? 0 : (limit ?? 0), windowMs)
     const rate: Rate = known.limit > 0 ? known : { ...known, limit: LIMIT_MAX, counts: 'exactly' }
-    const former = this.#limitOf && (await limiters.former(rate, `${limit}-per-${windowMs}ms`))
-    return { keys: former ?? limiters.of(rate), rate }
+    return { keys: this.#limitOf ? await limiters.withMovedKeys(rate, undefined, '') : limiters.of(rate), rate }
   }
 
   #refusalsOf({ windowMs }: Rate): Limiter {

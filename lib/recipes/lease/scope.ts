@@ -77,7 +77,7 @@ export function optionalWaitEnd({ clock }: ClientInternals, signal: AbortSignal)
  * @param own the names of the call's options other than the limits
  */
 export async function withLimits<R>(
-  internals: ClientInternals,
+  internals: Pick<ClientInternals, 'clock'>,
   what: string,
   options: ScopeOptions,
   work: (signal: AbortSignal) => Promise<R>,
@@ -105,7 +105,7 @@ export async function withLimits<R>(
 
 /** Returns the clean-up. */
 function abortAtLimits(
-  internals: ClientInternals,
+  internals: Pick<ClientInternals, 'clock'>,
   what: string,
   { signal, timeout }: WaitOptions,
   limits: AbortController,

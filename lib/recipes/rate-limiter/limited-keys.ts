@@ -124,7 +124,7 @@ export class LimitedKeys {
         )
       },
     }
-    return withLimits({ clock: timers } as ClientInternals, what, { signal, timeout }, ended => {
+    return withLimits({ clock: timers }, what, { signal, timeout }, ended => {
       const { silentMs } = times
       if (silentMs > Math.max(timeout, this.#timeout) - 0.5)
         throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(silentMs)} ms`)

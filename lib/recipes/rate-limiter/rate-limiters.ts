@@ -1,11 +1,10 @@
 /**
  * The limiters of a store for a framework, which learns its rates from the requests.
  * - A key has one record, whatever its rate, because a function may compute another rate for each request.
- * - vivarium 0.3 had a limiter for each rate. One that exists stays in use, so that both releases share its keys.
  */
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { hasCode } from '../../model/errors.js'
+import { hasCode, reasonIn } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { currentContext } from '../../platform/async-context.js'
 import { checkOptions } from '../../platform/option-checks.js'
@@ -15,15 +14,12 @@ import type { AnyClient } from '../lease/znodes.js'
 import { type Keys, type KeysOptions, LimitedKeys, TIMEOUT_MS } from './limited-keys.js'
 import { MemoryKeys } from './memory/memory-keys.js'
 import { SharedCounts } from './memory/shared-counts.js'
+import { moveKeys } from './moved-keys.js'
 import { type RateLimitStoreOptions, storeChecks } from './rate-limiter.js'
 import { LIMIT_MAX, type Rate } from './token-record.js'
+import { TokenStore } from './token-store.js'
 import type { WhenUnavailable } from './when-unavailable.js'
 
-/** Bounds the memory if 0.3 has left many limiters. One that is dropped is made again on demand. */
-const KEPT_MAX = 1000
-/** How long a short list of the limiters serves, and how long a request waits for a newer one. */
-const LIST_MS = 1000
-const LISTING_MS = 100
 const WINDOW_MS_MAX = 100 * 366 * 86_400_000
 
 export class RateLimiters {
@@ -37,10 +33,7 @@ export class RateLimiters {
   readonly #kept = new Map<string, Keys>()
   /** For what outlives the request that begins it, and would retain its context. */
   readonly #inOwnContext = currentContext()
-  #names: ReadonlySet<string> | undefined
-  #listed: Promise<void> | undefined
-  /** When the next listing is due. */
-  #listAt = Number.NEGATIVE_INFINITY
+  readonly #moves = new Map<string | undefined, Promise<void>>()
 
   /** Throws BAD_ARGUMENTS. @param store names the caller in messages */
   constructor(store: string, zk: AnyClient, path: string, options: RateLimitStoreOptions) {
@@ -73,7 +66,7 @@ export class RateLimiters {
 
   /** @param name of its znode below the path. Without one, the limiter is at the path. */
   of(rate: Rate, name?: string): Keys {
-    const path = name === undefined ? this.#path : joinPath(this.#path, name)
+    const path = this.#pathOf(name)
     const keys =
       this.#kept.get(path) ??
       (this.#counts === undefined
@@ -81,41 +74,43 @@ export class RateLimiters {
             () => new LimitedKeys(this.#zk, path, rate, { ...this.#options, ownsParent: name !== undefined }),
           )
         : new MemoryKeys(this.#counts, this.#options, name))
-    this.#kept.delete(path)
     this.#kept.set(path, keys)
-    if (this.#kept.size > KEPT_MAX) this.#kept.delete(this.#kept.keys().next().value!)
     return keys
   }
 
-  /** The limiter that 0.3 has made under this name, if there is one. Never rejects. */
-  async former(rate: Rate, name: string): Promise<Keys | undefined> {
-    if (this.#counts !== undefined) return undefined
-    const { clock } = this.internals
-    if (clock.now() >= this.#listAt) {
-      const { timeout = TIMEOUT_MS } = this.#options
-      const limits = { ms: this.#names === undefined ? timeout : Math.min(timeout, LISTING_MS), isAwaited: true }
-      this.#listed = this.#inOwnContext(() =>
-        waitFor<void>(
-          clock,
-          limits,
-          () => undefined,
-          resolve => void this.#list().then(resolve),
-        ),
+  /**
+   * Like `of`, once the stored keys of the limiters `PREFIX100-per-60000ms` are in it. Calls wait for that for at most
+   * one timeout after the first.
+   */
+  async withMovedKeys(rate: Rate, name: string | undefined, prefix: string): Promise<Keys> {
+    if (this.#counts === undefined && !this.#moves.has(name))
+      this.#moves.set(
+        name,
+        this.#inOwnContext(() => this.#move(rate, name, prefix)),
       )
-    }
-    await this.#listed
-    return this.#names?.has(name) ? this.of(rate, name) : undefined
+    await this.#moves.get(name)
+    return this.of(rate, name)
   }
 
-  async #list(): Promise<void> {
-    this.#listAt = Number.POSITIVE_INFINITY
-    try {
-      this.#names = new Set(await this.#zk.getChildren(this.#path))
-    } catch (error) {
-      // The limiter's own request reports any other failure.
-      if (hasCode(error, 'NO_NODE') || this.#names === undefined) this.#names = new Set()
-    }
-    this.#listAt = this.internals.clock.now() + LIST_MS + this.#names.size
+  #move(rate: Rate, name: string | undefined, prefix: string): Promise<void> {
+    const { acl, timeout = TIMEOUT_MS } = this.#options
+    const target = new TokenStore(this.#zk, this.#pathOf(name), rate, { acl, timeout })
+    const moved = moveKeys(target, this.#path, prefix).catch(error => {
+      // The limiter's own request reports these.
+      if (hasCode(error, 'NO_AUTH') || hasCode(error, 'CLOSED') || hasCode(error, 'SESSION_EXPIRED')) return
+      const message = `${this.#store}: earlier hits below ${this.#path} may not count until the next start`
+      this.internals.warn(`${message}: ${reasonIn(error)}`, { path: this.#path, error })
+    })
+    return waitFor<void>(
+      this.internals.clock,
+      { ms: timeout, isAwaited: true },
+      () => undefined,
+      resolve => void moved.then(resolve),
+    )
+  }
+
+  #pathOf(name: string | undefined): string {
+    return name === undefined ? this.#path : joinPath(this.#path, name)
   }
 
   #numberOf(what: string, value: unknown): number {

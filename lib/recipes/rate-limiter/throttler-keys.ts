@@ -1,7 +1,6 @@
 /**
- * The keys of a `RateLimiter` at a path such as `/limits/default-100-per-60000ms`, where vivarium 0.3 kept the hits of
- * @nestjs/throttler. Programs open it to read or reset those. So it chooses as the throttler's storage does: that
- * limiter if it exists, and otherwise `/limits/default-hits`.
+ * The keys of a `RateLimiter` at a path such as `/limits/default-100-per-60000ms`, which programs open to read or reset
+ * the hits of @nestjs/throttler. Those are in `/limits/default-hits`, once the storage has moved any keys at that path.
  */
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { except } from '../../client/session/reply-error.js'
@@ -28,7 +27,6 @@ class ThrottlerKeys implements Keys {
   readonly #hits: Keys
   readonly #timeout: number
   readonly #fallback: ReturnType<typeof fallbackOf>
-  #hasOwn = false
 
   constructor(zk: AnyClient, path: string, hitsPath: string, rate: Rate, options: KeysOptions) {
     this.#zk = zk
@@ -62,13 +60,11 @@ class ThrottlerKeys implements Keys {
   }
 
   async #choose(limits: WaitOptions): Promise<Keys> {
-    if (this.#hasOwn) return this.#own
     const [own, hits] = await withLimits(this.internals, `looking for ${this.#paths[0]}`, limits, signal =>
       untilDone(this.internals, signal, () =>
         Promise.all(this.#paths.map(path => except('NO_AUTH', this.#zk.exists(path, { signal })))),
       ),
     )
-    this.#hasOwn = own !== undefined
-    return this.#hasOwn || hits === undefined ? this.#own : this.#hits
+    return own !== undefined || hits === undefined ? this.#own : this.#hits
   }
 }

@@ -26,7 +26,7 @@ export interface Rate {
 
 const PORTION_MS_MAX = 5000
 
-/** The longest time for which a process may use a portion. Limiters of vivarium 0.3 rely on this bound. */
+/** The longest time for which a process may use a portion. */
 export function portionMsOf({ windowMs }: Rate): number {
   return Math.min(PORTION_MS_MAX, Math.ceil(windowMs / 10))
 }

@@ -55,13 +55,13 @@ describe('VivariumStore', () => {
     expect(Number((await zk.sync()) - before)).to.be.below(100)
   })
 
-  it('shares the keys of a limiter that 0.3 made for its option limit', async () => {
+  it('moves the keys of a limiter that 0.3 made for its option limit', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const zk = await ensemble.client(1)
     const former = new RateLimiter(zk, '/limits/api/2-per-60000ms', { limit: 2, windowMs: 60_000 })
     await former.take('ada')
     expect((await storeOf(zk, { limit: () => 2 }, { limit: () => 2 }).increment('ada')).totalHits).to.equal(2)
-    expect((await former.take('ada')).allowed).to.equal(false)
+    expect(await zk.getChildren('/limits/api')).to.deep.equal(['tokens'])
   })
 })
 
@@ -173,16 +173,21 @@ describe('VivariumThrottlerStorage', function () {
     expect(hits).to.deep.equal([3, 2])
   })
 
-  it('shares the keys and obeys the blocks of the limiters that 0.3 made', async () => {
+  it('moves the hits and blocks of the limiters that 0.3 made, once', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const zk = await ensemble.client(1)
     const path = '/limits/default-2-per-60000ms'
     const former = new RateLimiter(zk, path, { limit: 2, windowMs: 60_000 })
     await former.take('ada')
     await new RateLimiter(zk, `${path}-blocked-90000ms`, { limit: 1, windowMs: 90_000 }).take('eve')
-    const storage = new VivariumThrottlerStorage(zk, '/limits')
-    expect((await storage.increment('ada', 60_000, 2, 90_000, 'default')).totalHits).to.equal(2)
-    expect((await storage.increment('eve', 60_000, 2, 90_000, 'default')).isBlocked).to.equal(true)
+    await new RateLimiter(zk, '/limits/other-2-per-60000ms', { limit: 2, windowMs: 60_000 }).take('ada')
+    const storages = [zk, await ensemble.client(1)].map(each => new VivariumThrottlerStorage(each, '/limits'))
+    const hit = (at: number, key: string) => storages[at]!.increment(key, 60_000, 2, 90_000, 'default')
+    const [ada, eve] = await Promise.all([hit(0, 'ada'), hit(1, 'eve')])
+    expect([ada.totalHits, ada.isBlocked, eve.isBlocked]).to.deep.equal([2, false, true])
     expect((await former.take('ada')).allowed).to.equal(false)
+    expect(await zk.getChildren('/limits')).to.have.members(['default-hits', 'other-2-per-60000ms'])
+    await ensemble.advance(100_000)
+    expect(await hit(1, 'eve')).to.include({ isBlocked: false, totalHits: 1 })
   })
 })

@@ -47,14 +47,8 @@ export class VivariumThrottlerStorage implements ThrottlerStorage {
     const rate = { ...limiters.rateOf(limit, ttl), varies: true, blockMs }
     if (rate.limit === 0) return refused(1, blockMs ?? rate.windowMs)
     const name = encodeURIComponent(throttlerName)
-    const formerName = `${name}-${limit}-per-${ttl}ms`
-    const keys = (await limiters.former(rate, formerName)) ?? limiters.of(rate, `${name}-hits`)
-    // In 0.3 a block was the one token of a second limiter.
-    const blockRate = { limit: 1, windowMs: blockMs ?? 1 }
-    const blocks = await limiters.former(blockRate, `${formerName}-blocked-${blockDuration}ms`)
-    const block = await blocks?.decide('peek', String(key), blockRate)
-    const { allowed, remaining, resetMs, retryAfterMs } =
-      block?.allowed === false ? block : await keys.decide('take', String(key), rate)
+    const keys = await limiters.withMovedKeys(rate, `${name}-hits`, `${name}-`)
+    const { allowed, remaining, resetMs, retryAfterMs } = await keys.decide('take', String(key), rate)
     return allowed
       ? passed(rate.limit - remaining, Math.min(resetMs, rate.windowMs))
       : refused(rate.limit + 1, retryAfterMs)
