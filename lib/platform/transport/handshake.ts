@@ -12,6 +12,7 @@ import type { HealthCode } from '../../model/health-causes.js'
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { EnsembleConfig, MemberRole } from '../../model/members/ensemble-config.js'
+import { FORMER_RELEASE } from '../../model/release.js'
 import { memberLines } from './member-lines.js'
 import { FIRST_FRAME_BYTES_MAX } from './transport.js'
 import { transportError } from './transport-errors.js'
@@ -63,7 +64,12 @@ type HelloCheck =
 export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, { sameMembers = true } = {}): HelloCheck {
   const protocol = Math.min(own.protocolHighest, theirs.protocolHighest)
   if (protocol < Math.max(own.protocolLowest, theirs.protocolLowest)) {
-    return refuse('PROTOCOL_ERROR', `no common protocol version: ${versionsOf(own)} here, ${versionsOf(theirs)} there`)
+    const versions = `no common protocol version: ${versionsOf(own)} here, ${versionsOf(theirs)} there`
+    const remedy =
+      theirs.protocolHighest < own.protocolLowest
+        ? `Upgrade peer ${theirs.peer} to release ${FORMER_RELEASE} first`
+        : `Upgrade peer ${own.peer} one release at a time`
+    return refuse('PROTOCOL_ERROR', `${versions}. ${remedy}`)
   }
   if (own.ensemble !== theirs.ensemble) {
     return refuse('ENSEMBLE_MISMATCH', `this is ensemble '${own.ensemble}', that is '${theirs.ensemble}'`)
