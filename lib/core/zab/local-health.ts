@@ -62,10 +62,4 @@ export class LocalHealth {
   report(now: number): ProbeAck {
     return { kind: 'probeAck', stalledMs: this.#stalled.at(now), diskLow: this.diskLow || this.#heap !== 'ample' }
   }
-
-  /** A member that has not told its container's level may run 0.7, which learns of containers only from the flag. */
-  reportTo(peer: PeerId, now: number): ProbeAck {
-    const report = this.report(now)
-    return this.#container === 'ample' || this.#otherContainers.has(peer) ? report : { ...report, diskLow: true }
-  }
 }

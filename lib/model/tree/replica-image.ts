@@ -5,7 +5,7 @@ import type { Zxid } from '../zxid.js'
 import type { StateDigest } from './digest.js'
 import type { HistoryPiece } from './history-piece.js'
 import type { SessionRecord } from './session-record.js'
-import type { StoredZnode, Znode } from './znode.js'
+import type { Znode } from './znode.js'
 
 /** The whole replicated state at one zxid. */
 export interface ReplicaImage {
@@ -20,10 +20,7 @@ export interface ReplicaImage {
 }
 
 /** Each path occurs once. An array or a map is enough. */
-export interface ImageNodes extends Iterable<readonly [path: string, znode: Znode]> {
-  /** @deprecated Not called: a tree reads the nodes once, and keeps them in a form of its own. */
-  giveAway?(): Map<string, StoredZnode>
-}
+export type ImageNodes = Iterable<readonly [path: string, znode: Znode]>
 
 /**
  * The changes, captured at a txn boundary. `undefined` means deleted.
