@@ -119,7 +119,7 @@ export type { StoreOptions } from './host/options/store-options.js'
 export type { PortAddress } from './host/running-peer.js'
 export type { CommitTimes } from './host/status/commit-watch.js'
 export type { StallTimes } from './host/status/stall-watch.js'
-export type { AutopilotReport, MemberReport, StatusReport, UpgradeReport } from './host/status/status-report.js'
+export type { AutopilotReport, MemberReport, StatusReport } from './host/status/status-report.js'
 export {
   type ErrorCode,
   type ErrorDetails,

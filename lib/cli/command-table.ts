@@ -15,7 +15,6 @@ import { recoverRunning } from './commands/ops/recover.js'
 import { serve } from './commands/ops/serve.js'
 import { status } from './commands/ops/status.js'
 import { store } from './commands/ops/store.js'
-import { upgrade } from './commands/ops/upgrade.js'
 import { shell } from './commands/shell.js'
 import { getAcl, setAcl, whoami } from './commands/znodes/access.js'
 import { history, undo } from './commands/znodes/history.js'
@@ -39,7 +38,7 @@ export const commandTable: CommandTable = new Map([
   ['Coordinate programs', [lock, elect, leader, holders]],
   ['Move data', [exportTree, importTree, syncFolder]],
   ['Backups', [backup, verify, restore, store]],
-  ['Ensembles', [status, admin, members, reconfig, upgrade, recoverRunning, dev, serve, bench]],
+  ['Ensembles', [status, admin, members, reconfig, recoverRunning, dev, serve, bench]],
   ['The data directory of a stopped peer', [inspect, fsck, recover]],
   ['At the keyboard', [shell, completion, help]],
 ])

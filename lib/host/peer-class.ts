@@ -10,7 +10,6 @@ export const peerMembers = {
   adminServer: 'getter',
   client: 'method',
   backup: 'method',
-  confirmUpgrade: 'method',
   status: 'getter',
   status$: 'getter',
   leader$: 'getter',

@@ -30,7 +30,6 @@ import { awaitUntilLimit, waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
 import { type BackupOptions, type BackupStream, streamBackup } from './backup/take-backup.js'
 import type { ReplicaView } from './clients/replica-view.js'
-import { confirmUpgrade } from './members/confirm-upgrade.js'
 import { submitOver } from './members/member-changes.js'
 import type { Metrics } from './metrics/catalog.js'
 import type { MetricsOptions } from './metrics/metrics-options.js'
@@ -171,20 +170,6 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Ends a rolling upgrade by writing the member list to the log. No member can be downgraded afterwards. Idempotent.
-   *
-   * @example if (peer.status.upgrade.heldBackBy.length === 0) await peer.confirmUpgrade()
-   * @param options.timeout milliseconds for each step. @default 30_000
-   * @throws UNIMPLEMENTED while a member is older or down, RECONFIG_DISABLED without `reconfigEnabled`, BAD_ARGUMENTS.
-   * After CONNECTION_LOSS, ABORTED and CLOSED, see `error.outcome`.
-   */
-  async confirmUpgrade(options: CallOptions = {}): Promise<void> {
-    checkCallOptions(options, callNames)
-    const zk = await this.client(options)
-    await confirmUpgrade(zk, options).finally(() => zk.close())
-  }
-
-  /**
    * The current role, leader, zxids, links and more.
    *
    * @example peer.status.role === 'leading'
@@ -265,7 +250,7 @@ export class OpenedPeer extends PeerClass {
    * @example await peer.reconfigure({ join: { 4: 'tcp://10.0.0.4:2888' }, leave: [1] })
    * @param options.timeout milliseconds. @default 30_000
    * @throws RECONFIG_DISABLED, RECONFIG_IN_PROGRESS, BAD_VERSION, BAD_ARGUMENTS, NEW_CONFIG_NO_QUORUM, UNIMPLEMENTED (a
-   * member runs an earlier release). After CONNECTION_LOSS, SESSION_EXPIRED, ABORTED and CLOSED, see `error.outcome`.
+   * standalone peer). After CONNECTION_LOSS, SESSION_EXPIRED, ABORTED and CLOSED, see `error.outcome`.
    */
   async reconfigure(options: ReconfigureOptions): Promise<MemberList> {
     this.#requireRunning()

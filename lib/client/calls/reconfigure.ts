@@ -115,8 +115,7 @@ const advice: { readonly [Code in ErrorCode]?: string } = {
   NEW_CONFIG_NO_QUORUM: 'no quorum of the new voters has caught up with the leader; start them, and let them catch up',
   NO_AUTH: 'it needs the permission to write /zookeeper/config, which by default only the super user has',
   UNIMPLEMENTED:
-    'the first change needs every member that stays, running and on this release (see status.upgrade). ' +
-    'A standalone server has no members to change. Apache ZooKeeper takes only tcp:// addresses with an ' +
+    'a standalone server has no members to change. Apache ZooKeeper takes only tcp:// addresses with an ' +
     'electionPort, no zone or standby, and weights and groups only in the whole list',
 }
 

@@ -28,7 +28,6 @@ import {
   PEER_PATHS,
   QUESTION_PATHS,
   SECRETS_PATH,
-  UPGRADE_PATH,
 } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
@@ -42,8 +41,6 @@ import { HistoryReads, type RemoteHistory } from './history-reads.js'
 
 export interface PeerReadDependencies {
   readonly backups: Pick<BackupService, 'read' | 'end'>
-  /** `status.upgrade` */
-  readonly upgrade: () => unknown
   readonly secrets?: () => SecretsReport
   readonly inspect: Inspect
   readonly history?: (identities: BackupCaller['identities']) => RemoteHistory | undefined
@@ -121,7 +118,6 @@ export class PeerReads {
   }
 
   async #dataAt(path: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
-    if (path === UPGRADE_PATH) return jsonOf(this.#dependencies.upgrade())
     if (path === SECRETS_PATH && this.#dependencies.secrets) return jsonOf(this.#dependencies.secrets())
     if (path.startsWith(DURABLE_PATHS)) return this.#durability(path.slice(DURABLE_PATHS.length))
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)

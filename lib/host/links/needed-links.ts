@@ -4,7 +4,7 @@
  * - A voter needs all of them, because it may have to lead. Any other peer needs the voters only.
  * - A voter is one of the committed list, of a later list in the log, or of a linked peer's last notification. So a
  *   peer reaches the voters of a candidate whose list it lacks.
- * - Until the list is logged, all links are needed. Each peer then reports which members hold an upgrade back.
+ * - Until the list is logged, all links are needed.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { KnownMembers } from './known-members.js'

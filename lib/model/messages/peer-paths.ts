@@ -6,7 +6,6 @@
 export const PEER_PATHS = '/zookeeper/vivarium-peer/'
 /** The number of a record follows. */
 export const BACKUP_PATHS = `${PEER_PATHS}backup/`
-export const UPGRADE_PATH = `${PEER_PATHS}upgrade`
 /** The answer is a report of fleet-secrets.ts. */
 export const SECRETS_PATH = `${PEER_PATHS}secrets`
 /** A topic of inspection.ts follows, then `/` and a filter in hexadecimal UTF-8 if there is one. */

@@ -87,7 +87,6 @@ export function clientCalls({ zk, peer, root, path, closed, value, map }: Subjec
     'SharedMap.update': options => map.update('a', () => 1, options),
     'SharedMap.delete': options => map.delete('a', options),
     'Peer.client': options => peer.client(options),
-    'Peer.confirmUpgrade': options => peer.confirmUpgrade(options),
     'Peer.reconfigure': options => peer.reconfigure({ leave: [3], ...(options as object) }),
     'Peer.backup': options => peer.backup(new WritableStream(), options),
   }

@@ -98,7 +98,7 @@ async function transcript(thread: boolean): Promise<Record<string, unknown>> {
     'BAD_VERSION of set': () => zk.set('/a', undefined, { version: 99 }),
     'DATA_TOO_LARGE of set': () => zk.set('/a', new Uint8Array(2 ** 21)),
     'BAD_OPTIONS of replaceCertificates': () => peer.replaceCertificates(),
-    'RECONFIG_DISABLED of confirmUpgrade': () => peer.confirmUpgrade(),
+    'RECONFIG_DISABLED of an empty change': () => peer.reconfigure({}),
     status: () => typesOf(withoutStalls(peer.status)),
     status$: async () => typesOf(withoutStalls(await firstValueFrom(peer.status$))),
     members$: async () => typesOf(await firstValueFrom(peer.members$)),

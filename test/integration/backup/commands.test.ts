@@ -171,7 +171,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     const peers = await start('fleet', { bootstrap: { expect: 3 } })
     await expectNew(peers)
     expect(peers[0]!.id).to.equal(7)
-    await firstValueFrom(peers[2]!.status$.pipe(filter(({ upgrade }) => upgrade.confirmed)))
+    await firstValueFrom(peers[2]!.status$.pipe(filter(({ memberList }) => memberList.version > 0n)))
   })
 
   it('import puts a backup into a running ensemble, from a file or a pipe, and leaves its members alone', async () => {

@@ -120,13 +120,10 @@ describe('peer.backup', () => {
       id: 1,
       dataDir: ':memory:',
       thread: true,
-      reconfigEnabled: true,
       ...alone,
     })
     await addLarge(await threaded.client({ codec: text }), 3)
     expect((await znodesIn(await backupOf(threaded, { key: KEY }), KEY)).has('/large2')).to.equal(true)
-    await threaded.confirmUpgrade()
-    expect(threaded.status.upgrade.confirmed).to.equal(true)
   })
 
   it('abandons a stream that accepts nothing for five minutes, and needs a quorum', async () => {

@@ -43,14 +43,14 @@ describe('peers with autopilot', function () {
     expect(second.memberList.members[1]).to.include({ role: 'observer', standby: true, stay: 'temporary' })
   })
 
-  it('change nothing in an ensemble with a fixed list until the upgrade is confirmed', async () => {
+  it('change nothing in an ensemble with a fixed list until that list is logged', async () => {
     const options = { id: 1, dataDir: join(place.folder, 'fixed'), members: { 1: 'memory://1' } }
     const earlier = await open({ ...options, transport: lonely() })
     await earlier.client()
     await earlier.close()
     const peer = await open({ ...options, transport: lonely(), autopilot: true })
-    await says(peer, 'confirmUpgrade')
-    await peer.confirmUpgrade()
+    await says(peer, 'not in the log')
+    await peer.reconfigure({})
     await says(peer, 'too few standbys')
   })
 

@@ -171,7 +171,7 @@ try {
 
   // One list is in the checkpoint that a backup takes. Two more, those of a change of voters, are in the log.
   const golden = peers.get(GOLDEN_PEER)!
-  await golden.confirmUpgrade()
+  await golden.reconfigure({})
   await golden.backup(createWriteStream(join(target, 'plain.backup')))
   await golden.backup(createWriteStream(join(target, 'encrypted.backup')), { key: KEY })
   await golden.reconfigure({

@@ -101,7 +101,7 @@ for (const fault of ['loses its links', 'restarts'] as const) {
       await fleet.settled(left)
     })
 
-    it('confirms an upgrade', async () => {
+    it('logs a fixed list', async () => {
       const fleet = new Unsteady(fault, () => ({ join: undefined, bootstrap: undefined, autopilot: false }))
       for (const machine of fleet.world.peers.keys()) fleet.world.relist(machine, VOTERS as PeerId[])
       const serve = () => fleet.until('all serve', () => VOTERS.every(each => fleet.machine(each).host?.isServing()))
@@ -112,13 +112,12 @@ for (const fault of ['loses its links', 'restarts'] as const) {
       fleet.restartOptions = { reconfigEnabled: true }
       for (const each of VOTERS) void fleet.machine(each).start(fleet.restartOptions)
       await serve()
-      // It is refused while a member has no link.
-      let isConfirmed = false
+      let isLogged = false
       fleet.time.after(1.5 * TERM_MS, async () => {
-        await fleet.machine(1).opened!.confirmUpgrade()
-        isConfirmed = true
+        await fleet.machine(1).opened!.reconfigure({})
+        isLogged = true
       })
-      await fleet.whileLeadersChange(3 * TERM_MS, () => isConfirmed)
+      await fleet.whileLeadersChange(3 * TERM_MS, () => isLogged)
     })
 
     it('reports another ensemble of its name', async () => {

@@ -53,7 +53,6 @@ function prepareReconfig({ change }: ReconfigRequest, context: PrepareContext): 
   if (!leader.hasQuorumOf(members)) return errorTxn('NEW_CONFIG_NO_QUORUM')
   const { acl } = overlay.state(CONFIG_PATH)!
   if (!access.permits(acl, requester.identities, Permission.WRITE)) return errorTxn('NO_AUTH')
-  if (!leader.mayLog(members)) return errorTxn('UNIMPLEMENTED')
   return beginChange(leader, members, context)
 }
 

@@ -50,7 +50,6 @@ describe('local channel', () => {
       peerReads: {
         backups: { read: async () => new Uint8Array(0), end() {} },
         consumers: { list: async () => undefined },
-        upgrade: () => ({}),
         durability: () => expect.fail('no client asks'),
         inspect: () => undefined,
         afterLoop: setImmediate,

@@ -70,7 +70,6 @@ describe('what a peer keeps for the admin page', () => {
     const ports = {
       backups: { read: async () => new Uint8Array(0), end() {} },
       consumers: { list: async () => undefined },
-      upgrade: () => ({}),
       durability: () => expect.fail('no client asks'),
       inspect: ({ filter }: { filter: string }) => void asked.push(filter),
       afterLoop: (callback: () => void) => void rounds.push(callback),
