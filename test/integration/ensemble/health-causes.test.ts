@@ -13,7 +13,6 @@ function causes(probeTimeoutMs: number): void {
   let two: Machine
   const options = { tickMs: 2000, watchesWarnAbove: 3, probeTimeoutMs }
 
-  const logging = (machine: Machine) => machine.logHealth()
   const causesOf = ({ peer }: Machine) =>
     peer.health().causes.map(({ code, member }) => (member === undefined ? code : `${code} ${member}`))
   /** The member of each line with this field. */
@@ -31,7 +30,6 @@ function causes(probeTimeoutMs: number): void {
   beforeEach(async () => {
     world = new World()
     all = await world.three(0, options)
-    await Promise.all(all.map(logging))
     leader = all.find(({ peer }) => peer.status.role === 'leading')!
     ;[one, two] = all.filter(each => each !== leader) as [Machine, Machine]
   })
