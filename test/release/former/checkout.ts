@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { builtFile, root } from '../../support/built.js'
 import { pack, run, write } from '../bundlers/project.js'
+import { makeSteps } from './steps.js'
 
 /** Tests call the command in their own process. The package exports nothing for that, so these are not bundled. */
 const OF_COMMAND = ['lib/cli/command-table', 'lib/cli/run', 'lib/cli/stop-signal']
@@ -25,6 +26,7 @@ export async function checkOutWithPackage(commit: string, folder: string): Promi
   await run(root, ['git', 'archive', '--output', join(folder, 'former.tar'), commit])
   await run(folder, ['tar', '-xf', 'former.tar'])
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+  makeSteps(folder)
   redirectEntryPoints(folder)
   disableProduct(folder)
   await run(folder, ['tar', '-xzf', await pack(folder), '--strip-components=1', 'package/dist', 'package/package.json'])

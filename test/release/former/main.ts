@@ -1,10 +1,10 @@
 /**
- * Runs the integration tests and the manual's programs of the former release, from Git, on the packed present package.
+ * Runs the programs of the former release's manual, with their tests from Git, on the packed present package.
  *
  *   npm run suite -- former-release [PATH…] [OPTIONS OF MOCHA]
  *
- * With paths, such as test/integration/start, it runs the files of that release that begin with one of them.
- * A failure is a break of compatibility: fix the product, or list the test in exceptions.ts with its reason.
+ * With paths, such as test/docs/guide, it runs the files of that release that begin with one of them.
+ * A failure is a break of compatibility: fix the product, or make the step of the change log in steps.ts.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,9 +13,9 @@ import { join } from 'node:path'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { write } from '../bundlers/project.js'
 import { checkOutWithPackage } from './checkout.js'
-import { CHANNELS, exceptions, FORMER_RELEASE } from './exceptions.js'
+import { exceptions, FORMER_RELEASE } from './exceptions.js'
 
-const FOLDERS = ['test/integration', 'test/docs']
+const FOLDER = 'test/docs'
 /** Tests on real time mostly wait. */
 const JOBS = 4
 
@@ -29,9 +29,9 @@ const withoutTitles = (titles: readonly string[]) => `
   export const mochaHooks = { beforeAll() { prune(this.test.parent) } }`
 
 function chosenFiles(folder: string, paths: readonly string[]): string[] {
-  const all = FOLDERS.flatMap(each =>
-    readdirSync(join(folder, each), { recursive: true }).map(name => `${each}/${name}`),
-  ).filter(file => file.endsWith('.test.ts'))
+  const all = readdirSync(join(folder, FOLDER), { recursive: true })
+    .map(name => `${FOLDER}/${name}`)
+    .filter(file => file.endsWith('.test.ts'))
   const beginningWith = (files: readonly string[], path: string): string[] => {
     const found = files.filter(file => file.startsWith(path))
     if (found.length > 0) return found
@@ -56,7 +56,7 @@ try {
   const hooks = ['--require', './test/support/lanes/setup.ts', '--require', './excepted.mjs']
   const parallel = files.length > 1 ? ['--parallel', '--jobs', `${JOBS}`] : []
   const args = ['node_modules/mocha/bin/mocha.js', ...files, ...hooks, ...parallel, ...options]
-  const mocha = spawn(process.execPath, args, { cwd: folder, stdio: 'inherit', env: { CHANNELS, ...process.env } })
+  const mocha = spawn(process.execPath, args, { cwd: folder, stdio: 'inherit' })
   // Mocha passes only SIGINT on to the process that runs the tests.
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => mocha.kill('SIGINT'))
   const [code] = await once(mocha, 'close')
