@@ -8,8 +8,10 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { once } from '../lease/once.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
+import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.js'
 import type { Failure, QueueContext } from './queue-item.js'
-import { compareEntries, deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
+import { keyRemovalSteps, newItemSteps } from './queue-keys.js'
+import { compareEntries, deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
 
 /** An item that a `Queue` no longer delivers, and why. */
 export interface DeadLetter<T> {
@@ -72,20 +74,57 @@ export function idOf(letter: Pick<DeadLetter<unknown>, 'id'>): string {
 
 /** Requeues a dead letter as the last item of its priority, and resets its delivery count. */
 export async function putBack(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
-  const { zk, layout, folders } = context
-  const acl = await folders.acl(signal)
-  const { value } = await answered(internalsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
-  const path = layout.entry(entryPrefix(priorityOf(id)))
-  await discard(context, id, signal, [op.create(path, value, { sequential: true, acl })])
+  const [steps] = await putBackSteps(context, [[await readLetter(context, id, signal)]], signal)
+  await write(context, steps!, signal)
 }
 
-/** @param further steps of the same transaction */
-export async function discard(
-  { zk, layout }: QueueContext,
-  id: string,
+export async function discard(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
+  const { layout, folders } = context
+  const item = await readLetter(context, id, signal)
+  const acl = await folders.acl(signal)
+  await write(context, [...removalSteps(layout, item, acl), ...keyRemovalSteps(layout, item)], signal)
+}
+
+/** For each batch, the steps of `putBack`. A letter is only removed if its entry is gone, or its key has a later item. */
+export async function putBackSteps(
+  context: QueueContext,
+  batches: readonly ItemState[][],
   signal: AbortSignal,
-  further: readonly MultiOp<Uint8Array>[] = [],
-): Promise<void> {
-  const steps = [op.delete(layout.letter(id)), op.delete(layout.lock(id)), op.delete(layout.entry(id)), ...further]
-  await once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
+): Promise<MultiOp<Uint8Array>[][]> {
+  const { zk, layout, folders } = context
+  const acl = await folders.acl(signal)
+  const read = async (paths: readonly string[]) => {
+    const steps = paths.map(path => op.get(path))
+    const results = await answered(internalsOf(zk), signal, () => zk.withCodec(raw).multiRead(steps, { signal }))
+    return results.map(result => unlessMissing(result))
+  }
+  const paths = batches.map(items => items.map(({ id }) => layout.entry(id)))
+  const [[entries], values] = await Promise.all([read([layout.entries]), Promise.all(paths.map(read))])
+  let number = entries === undefined ? 0 : nextNumber(entries.stat)
+  const stepsOf = (item: ItemState, data: Uint8Array | undefined): MultiOp<Uint8Array>[] => {
+    const { id, entry, pointer } = item
+    const [priority, hash] = [priorityOf(id), hashOf(id)]
+    if (entry === undefined || (hash !== undefined && pointer === undefined)) return keyRemovalSteps(layout, item)
+    const placement = { acl, number: number++ }
+    if (hash === undefined) return [op.create(layout.entry(entryPrefix(priority)), data, { sequential: true, acl })]
+    const value = { data, priority, delay: 0, now: undefined }
+    return [op.delete(layout.pointer(id)), ...newItemSteps(context, hash, value, placement)]
+  }
+  return batches.map((items, batch) =>
+    items.flatMap((item, at) => [...removalSteps(layout, item, acl), ...stepsOf(item, values[batch]![at]?.value)]),
+  )
+}
+
+async function readLetter(context: QueueContext, id: string, signal: AbortSignal): Promise<ItemState> {
+  const { zk, layout } = context
+  // Another instance may have listed the letter.
+  await answered(internalsOf(zk), signal, () => zk.sync(layout.root, { signal }))
+  const item = (await readStates(context, [id], signal))[0]!
+  if (item.hasLetter) return item
+  throw new ZooKeeperError('NO_NODE', `${layout.root} has no dead letter ${id}`, { path: layout.letter(id) })
+}
+
+/** The first step deletes the letter. */
+function write({ zk }: QueueContext, steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal): Promise<void> {
+  return once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
 }

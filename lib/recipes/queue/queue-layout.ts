@@ -4,13 +4,16 @@
  * | znode | meaning |
  * | --- | --- |
  * | `entries/entry-PPP-NNNNNNNNNN` | an item: priority, number, and as data its value |
+ * | `entries/entry-PPP-NNNNNNNNNN-<random>~<hash>` | an item with a key: queue-keys.ts |
+ * | `keys/<hash>/<entry>` | the pointer of a key to its item |
+ * | `paused` | no taker takes an item while it exists |
  * | `entries/<entry>/<uuid>` | ephemeral: the lease of its taker |
  * | `taken/<entry>` | the item's lock. Ephemeral with the taker's name, or persistent while the item is parked |
  * | `delayed/<time>-<entry>`, `dead/<entry>` | why the item is parked: until that time, or as a dead letter |
  * | `returned/<entry>` | how the earlier deliveries of the item have ended: delivery-record.ts |
  * | `takers/` | ephemeral: the wait queue of processes with idle takers |
  * | `puts/<uuid>-<count>-items-NNNNNNNNNN` | ephemeral: the room that a put in flight has reserved |
- * | `puts/<uuid>` | ephemeral: the receipt of a recent put that needed no reservation |
+ * | `puts/<uuid>` | ephemeral: the receipt of a recent write that needed no reservation |
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
@@ -26,6 +29,10 @@ const TIME_DIGITS = 15
 /** Follows the time in the name of a delay in place of `-`, if the time is that of a process (leader-time.ts). */
 const LOCAL = '+'
 const PREFIX_LENGTH = 'entry-PPP-'.length
+const NUMBER_DIGITS = 10
+/** 132 bits in base64url. */
+export const HASH_LENGTH = 22
+const KEYED_LENGTH = `entry-PPP-NNNNNNNNNN-RRRRRRRR~`.length + HASH_LENGTH
 
 export class QueueLayout {
   readonly root: string
@@ -36,6 +43,8 @@ export class QueueLayout {
   readonly returned: string
   readonly takers: string
   readonly puts: string
+  readonly keys: string
+  readonly paused: string
 
   constructor(root: string) {
     this.root = root
@@ -46,6 +55,8 @@ export class QueueLayout {
     this.returned = joinPath(root, 'returned')
     this.takers = joinPath(root, 'takers')
     this.puts = joinPath(root, 'puts')
+    this.keys = joinPath(root, 'keys')
+    this.paused = joinPath(root, 'paused')
   }
 
   entry(id: string): string {
@@ -64,13 +75,23 @@ export class QueueLayout {
     return joinPath(this.dead, id)
   }
 
+  key(hash: string): string {
+    return joinPath(this.keys, hash)
+  }
+
+  /** Only for an item with a key. */
+  pointer(id: string): string {
+    return joinPath(this.key(hashOf(id)!), id)
+  }
+
   /**
-   * Parks an item that has no lock for `delay` ms.
+   * Parks an item that has no lock for `delay` ms. With a key, its lock names the delay, so a put needs no listing.
    * @param length the data of the delay's znode, from `lengthData`
    */
-  park<V>(id: string, now: TimeBounds, delay: number, acl: Acl, length: V | undefined): MultiOp<V>[] {
+  park(id: string, now: TimeBounds, delay: number, acl: Acl, length: Uint8Array | undefined): MultiOp<Uint8Array>[] {
     const name = `${digits(now.latest + delay)}${now.isLocal ? LOCAL : '-'}${id}`
-    return [op.create<V>(this.lock(id), undefined, { acl }), op.create(joinPath(this.delayed, name), length, { acl })]
+    const data = hashOf(id) === undefined ? undefined : text.encode(name)
+    return [op.create(this.lock(id), data, { acl }), op.create(joinPath(this.delayed, name), length, { acl })]
   }
 }
 
@@ -87,6 +108,27 @@ export function delayedEntry(priority: number, until: number, suffix: string): s
   return `${entryPrefix(priority)}0000000000-${digits(until)}-${suffix}`
 }
 
+/** The name of an item with a key. It cannot be sequential, because the same transaction creates its pointer. */
+export function keyedEntry(
+  priority: number,
+  position: { readonly number: number } | { readonly until: number },
+  random: string,
+  hash: string,
+): string {
+  if ('until' in position) return delayedEntry(priority, position.until, `${random}~${hash}`)
+  return `${entryPrefix(priority)}${String(position.number).padStart(NUMBER_DIGITS, '0')}-${random}~${hash}`
+}
+
+/** The hash of an item's key. Undefined without a key. */
+export function hashOf(id: string): string | undefined {
+  return id.length >= KEYED_LENGTH && id.at(-HASH_LENGTH - 1) === '~' ? id.slice(-HASH_LENGTH) : undefined
+}
+
+/** The number of the next sequential child. `cversion` counts creations and deletions. */
+export function nextNumber({ cversion, numChildren }: Stat): number {
+  return (cversion + numChildren) >>> 1
+}
+
 export function priorityOf(id: string): number {
   return Number(/^entry-(\d{3})-/.exec(id)?.[1] ?? 0)
 }
@@ -96,7 +138,11 @@ export function compareEntries(a: string, b: string): number {
   // Numbers without a sign sort as text.
   if (a.length === b.length && a[PREFIX_LENGTH] !== '-' && b[PREFIX_LENGTH] !== '-') return compareText(a, b)
   const byPriority = compareText(a.slice(0, PREFIX_LENGTH), b.slice(0, PREFIX_LENGTH))
-  return byPriority || compareNumbered(a, b, name => name.slice(PREFIX_LENGTH))
+  return byPriority || compareNumbered(a, b, numberIn)
+}
+
+function numberIn(id: string): string {
+  return id.slice(PREFIX_LENGTH, id.length === KEYED_LENGTH ? PREFIX_LENGTH + NUMBER_DIGITS : undefined)
 }
 
 /** The order of the wait queue. */

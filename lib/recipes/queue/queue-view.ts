@@ -3,6 +3,7 @@
  * - The folders are listed once, and again after a gap in the events.
  * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
  * - A view deletes the records in `returned/` whose item is gone, as after a taker of kazoo or of release 0.5.
+ *   It also deletes what such takers leave of a key.
  */
 
 import { defer, NEVER, Observable, ReplaySubject, share } from 'rxjs'
@@ -12,9 +13,11 @@ import { hasCode } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { InUse } from '../lease/in-use.js'
 import { answered, Retry, sleep } from '../lease/scope.js'
+import { childrenOf } from '../lease/znodes.js'
 import { createRecordFolder } from './delivery-record.js'
 import type { QueueContext } from './queue-item.js'
-import { compareEntries, compareTakers, compareText, type QueueLayout } from './queue-layout.js'
+import { sweepKeys } from './queue-keys.js'
+import { compareEntries, compareTakers, compareText, hashOf, type QueueLayout } from './queue-layout.js'
 
 const KEPT_MS = 10_000
 const SWEEP_AFTER_MS = 100
@@ -66,6 +69,13 @@ export class QueueView {
   readonly #returned: Set<string>
   /** The records whose item is gone, until they are being deleted. */
   readonly orphans: Set<string>
+  readonly #keys: Set<string>
+  /** By hash. A key has several items only after a put on one that kazoo or release 0.11 was holding. */
+  readonly #itemsOfKeys = new Map<string, Set<string>>()
+  /** The keys with no item or several, until they are being swept. */
+  readonly untidyKeys = new Set<string>()
+  readonly #pausePath: string
+  #isPaused: boolean
   readonly #delayed: SortedNames
   readonly #takers: SortedNames
   /** The entries that are not taken. */
@@ -74,8 +84,11 @@ export class QueueView {
 
   constructor(
     layout: QueueLayout,
-    [returned = [], entries = [], taken = [], delayed = [], takers = []]: readonly string[][],
+    [returned = [], entries = [], taken = [], delayed = [], takers = [], keys = [], paused = []]: readonly string[][],
   ) {
+    this.#keys = new Set(keys)
+    this.#pausePath = layout.paused
+    this.#isPaused = paused.length > 0
     this.#entries = new Set(entries)
     this.#taken = new Set(taken)
     this.#returned = new Set(returned)
@@ -92,16 +105,23 @@ export class QueueView {
       [layout.returned, this.#returned],
       [layout.delayed, this.#delayed],
       [layout.takers, this.#takers],
+      [layout.keys, this.#keys],
     ])
+    for (const name of entries) this.#updateKeyOf(name)
+    for (const hash of keys) this.#updateKey(hash)
   }
 
   isFree(id: string): boolean {
-    return this.#free.has(id)
+    return !this.#isPaused && this.#free.has(id)
   }
 
   /** The items that can be taken, in order. */
   get free(): readonly string[] {
-    return this.#free.sorted
+    return this.#isPaused ? [] : this.#free.sorted
+  }
+
+  itemsOf(hash: string): string[] {
+    return [...(this.#itemsOfKeys.get(hash) ?? [])]
   }
 
   /** Ordered by due time. */
@@ -120,6 +140,10 @@ export class QueueView {
 
   /** Returns false for an event that cannot change the view. */
   apply({ type, path }: ZnodeEvent): boolean {
+    if (path === this.#pausePath && type !== 'dataChanged') {
+      this.#isPaused = type === 'created'
+      return true
+    }
     const slash = path.lastIndexOf('/')
     const names = this.#folders.get(path.slice(0, slash))
     if (names === undefined || type === 'dataChanged') return false
@@ -130,7 +154,31 @@ export class QueueView {
     else this.#free.delete(name)
     if (this.#returned.has(name) && !this.#entries.has(name)) this.orphans.add(name)
     else this.orphans.delete(name)
+    if (names === this.#keys) this.#updateKey(name)
+    else if (names === this.#entries || names === this.#taken) this.#updateKeyOf(name)
     return true
+  }
+
+  #updateKeyOf(id: string): void {
+    const hash = hashOf(id)
+    if (hash === undefined) return
+    const items = this.#itemsOfKeys.get(hash) ?? new Set()
+    if (this.#entries.has(id)) items.add(id)
+    else items.delete(id)
+    if (items.size === 0) this.#itemsOfKeys.delete(hash)
+    else this.#itemsOfKeys.set(hash, items)
+    this.#updateKey(hash)
+  }
+
+  /** No item of a key is free while another one is locked. */
+  #updateKey(hash: string): void {
+    const items = this.itemsOf(hash)
+    const isLocked = items.some(id => this.#taken.has(id))
+    for (const id of items)
+      if (isLocked) this.#free.delete(id)
+      else this.#free.add(id)
+    if (items.length > 1 || (items.length === 0 && this.#keys.has(hash))) this.untidyKeys.add(hash)
+    else this.untidyKeys.delete(hash)
   }
 }
 
@@ -154,10 +202,15 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
     let isSweeping = false
     const publish = (changed: QueueView): void => {
       subscriber.next(changed)
-      if (isSweeping || changed.orphans.size === 0) return
+      sweep()
+    }
+    const sweep = (): void => {
+      if (isSweeping || over.signal.aborted || view === undefined || view.orphans.size + view.untidyKeys.size === 0)
+        return
       isSweeping = true
-      void deleteOrphans(context, changed.orphans, over.signal).then(() => {
+      void deleteOrphans(context, view, over.signal).then(() => {
         isSweeping = false
+        sweep()
       })
     }
     const list = async (): Promise<void> => {
@@ -200,13 +253,24 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
 }
 
 /** If a deletion fails, the next listing finds the record again. */
-async function deleteOrphans({ zk, layout }: QueueContext, orphans: Set<string>, signal: AbortSignal): Promise<void> {
+async function deleteOrphans(context: QueueContext, view: QueueView, signal: AbortSignal): Promise<void> {
+  const { zk, layout } = context
+  const { orphans, untidyKeys } = view
   // A taker of this release deletes the record itself, and that event comes just after the item's.
   await sleep(internalsOf(zk), SWEEP_AFTER_MS, signal)
   for (const id of orphans) {
     orphans.delete(id)
     await zk.delete(layout.record(id), { ifExists: true, signal }).catch(() => undefined)
   }
+  const hashes = [...untidyKeys]
+  untidyKeys.clear()
+  if (hashes.length > 0)
+    await sweepKeys(
+      context,
+      hashes,
+      hashes.flatMap(hash => view.itemsOf(hash)),
+      signal,
+    )
 }
 
 const followed = new InUse<Observable<QueueView>>()
@@ -228,7 +292,10 @@ async function readLists(context: QueueContext, signal: AbortSignal): Promise<st
         else if (!hasCode(error, 'NO_AUTH')) throw error
         return []
       })
-      return await Promise.all([returned, ...[layout.entries, layout.taken, layout.delayed, layout.takers].map(list)])
+      const usual = [layout.entries, layout.taken, layout.delayed, layout.takers].map(list)
+      const paused = answered(internals, signal, () => zk.exists(layout.paused, { signal }))
+      const keys = childrenOf(zk, layout.keys, signal)
+      return await Promise.all([returned, ...usual, keys, paused.then(stat => (stat ? [layout.paused] : []))])
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
       await retry.after(error)

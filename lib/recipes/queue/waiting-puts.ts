@@ -2,7 +2,7 @@
  * The puts that wait for a write, and the choice of the next batch.
  * Only a large put is ever overtaken, and only by a more urgent one (K7).
  */
-import type { Put } from './queue-writer.js'
+import type { Put } from './put-steps.js'
 
 /** A put is large if its values have this many bytes on average. */
 const LARGE_BYTES = 8 * 1024
@@ -70,6 +70,11 @@ export class WaitingPuts<Call extends Put<unknown>> {
   }
 }
 
-function isLarge({ data }: Put<unknown>): boolean {
-  return data !== undefined && data.reduce((sum, each) => sum + (each?.length ?? 0), 0) >= data.length * LARGE_BYTES
+/** A put with a key never counts as large, because a later value of its key must not overtake it. */
+function isLarge({ data, hash }: Put<unknown>): boolean {
+  return (
+    hash === undefined &&
+    data !== undefined &&
+    data.reduce((sum, each) => sum + (each?.length ?? 0), 0) >= data.length * LARGE_BYTES
+  )
 }

@@ -1,0 +1,122 @@
+/**
+ * Reads the state of items that the caller does not hold, and has the steps that remove one.
+ * A read may be outdated. So those steps fail if a taker has the item, or if it has left the state that was read.
+ */
+import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { raw } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { joinPath } from '../../model/tree/path.js'
+import { callsAtOnce } from '../lease/concurrency-limit.js'
+import { answered } from '../lease/scope.js'
+import { childrenOf } from '../lease/znodes.js'
+import { batchBytesMax, stepBytes } from './batches.js'
+import type { QueueContext } from './queue-item.js'
+import { delayOf, hashOf, type QueueLayout } from './queue-layout.js'
+
+/** The state of an item of a `Queue`. */
+export type ItemStatus = 'waiting' | 'delayed' | 'running' | 'dead'
+
+export interface ItemState {
+  readonly id: string
+  /** Undefined if its entry is gone. */
+  readonly status: ItemStatus | undefined
+  readonly entry: Stat | undefined
+  /** The name of its lease's znode, if it has a key. kazoo's takers have none. */
+  readonly lease: string | undefined
+  readonly lock: Stat | undefined
+  readonly hasLetter: boolean
+  /** Its name in `delayed/`. */
+  readonly delay: string | undefined
+  readonly hasRecord: boolean
+  /** Its znode in `keys/`. Undefined if it has no key, or a later item has the key. */
+  readonly pointer: ReadValue<Uint8Array> | undefined
+}
+
+export type ReadContext = Pick<QueueContext, 'zk' | 'layout'>
+
+const READS_PER_ITEM = 4
+const ITEMS_AT_ONCE = 250
+const CONFLICTS: readonly ErrorCode[] = ['NO_NODE', 'NODE_EXISTS', 'NOT_EMPTY', 'BAD_VERSION']
+
+/** Whether a `multi` has failed because the tree has changed since a read. Its first step is the caller's own. */
+export function isConflict(error: unknown): boolean {
+  return CONFLICTS.some(code => hasCode(error, code)) && ((error as ZooKeeperError).index ?? 0) > 0
+}
+
+/** The result of a step of `multiRead`. Undefined for a missing znode. Throws any other error. */
+export function unlessMissing<R>(result: R | ZooKeeperError): R | undefined {
+  if (!(result instanceof ZooKeeperError)) return result
+  if (result.code !== 'NO_NODE') throw result
+  return undefined
+}
+
+/** @param delays by item, if the caller has listed them. It gets those that this call lists. */
+export async function readStates(
+  context: ReadContext,
+  ids: readonly string[],
+  signal: AbortSignal,
+  delays = new Map<string, string>(),
+): Promise<ItemState[]> {
+  const { zk, layout } = context
+  const bytes = READS_PER_ITEM * stepBytes(zk, layout.root)
+  const states: ItemState[] = []
+  const size = callsAtOnce(internalsOf(zk), Math.min(ITEMS_AT_ONCE, Math.floor(batchBytesMax(zk) / bytes)))
+  for (let at = 0; at < ids.length; at += size)
+    states.push(...(await readSome(context, ids.slice(at, at + size), signal)))
+  const lacksDelay = ({ status, delay }: ItemState): boolean => status === 'delayed' && delay === undefined
+  if (states.some(state => lacksDelay(state) && !delays.has(state.id)))
+    for (const name of await childrenOf(zk, layout.delayed, signal)) delays.set(delayOf(name).id, name)
+  return states.map(state => (lacksDelay(state) ? { ...state, delay: delays.get(state.id) } : state))
+}
+
+async function readSome(
+  { zk, layout }: ReadContext,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<ItemState[]> {
+  const steps = ids.flatMap(id => [
+    ...(hashOf(id) === undefined ? [] : [op.get(layout.pointer(id))]),
+    ...[layout.lock(id), layout.letter(id), layout.record(id)].map(path => op.get(path)),
+  ])
+  // A step of `multiRead` would fetch each value. The entries come first: a pointer that outlasts one has no item.
+  const [entries, results] = await answered(internalsOf(zk), signal, () =>
+    Promise.all([
+      Promise.all(ids.map(id => zk.exists(layout.entry(id), { signal }))),
+      zk.withCodec(raw).multiRead(steps, { signal }),
+    ]),
+  )
+  let at = 0
+  const next = () => unlessMissing(results[at++]!)
+  const states = ids.map((id, index): ItemState => {
+    const entry = entries[index]
+    const pointer = hashOf(id) === undefined ? undefined : next()
+    const [lock, hasLetter, hasRecord] = [next(), next() !== undefined, next() !== undefined]
+    const isParked = lock?.stat.ephemeralOwner === 0n
+    const status = entry && (hasLetter ? 'dead' : isParked ? 'delayed' : lock ? 'running' : 'waiting')
+    const delay = isParked && lock.value?.length ? new TextDecoder().decode(lock.value) : undefined
+    return { id, status, entry, lease: undefined, lock: lock?.stat, hasLetter, delay, hasRecord, pointer }
+  })
+  return Promise.all(
+    states.map(async state => {
+      if (state.status !== 'running' || state.pointer === undefined) return state
+      return { ...state, lease: (await childrenOf(zk, layout.entry(state.id), signal))[0] }
+    }),
+  )
+}
+
+/** Removes an item that is not running, and leaves its key. */
+export function removalSteps(layout: QueueLayout, item: ItemState, acl: Acl): MultiOp<Uint8Array>[] {
+  const { id, entry, lock, hasLetter, delay, hasRecord } = item
+  return [
+    ...(hasLetter ? [op.delete(layout.letter(id))] : []),
+    ...(delay === undefined ? [] : [op.delete(joinPath(layout.delayed, delay))]),
+    // ZooKeeper cannot check that a znode is missing. This step fails if a taker has locked the item.
+    ...(lock === undefined ? [op.create<Uint8Array>(layout.lock(id), undefined, { ephemeral: true, acl })] : []),
+    ...(entry === undefined ? [] : [op.delete(layout.entry(id))]),
+    op.delete(layout.lock(id)),
+    ...(hasRecord ? [op.delete(layout.record(id))] : []),
+  ]
+}
