@@ -38,7 +38,7 @@ export const WHY_ALONE = Symbol.for('vivarium.whyAlone')
 
 /** Options of `start`. */
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
-export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeoutMs' | 'acl' | 'service'> {
+export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeoutMs' | 'acl' | 'service' | 'durable'> {
   /** How values become bytes. @default json */
   readonly codec?: Codec<T> | undefined
   /**
@@ -89,6 +89,7 @@ const checks: Checks<StartOptions> = {
   sessionTimeoutMs: anyValue,
   acl: anyValue,
   service: anyValue,
+  durable: anyValue,
   stopOnSignal: trueOrFalse,
   bootstrap: trueOrFalse,
   logger: methods(...logLevels),
@@ -104,19 +105,20 @@ const checks: Checks<StartOptions> = {
 /** @throws BAD_OPTIONS with all validation errors */
 export function checkStartOptions(options: StartOptions): void {
   if (!isRecord(options as unknown)) throwIfAny('start', ['options must be an object'])
-  const { codec, timeout, signal, sessionTimeoutMs, acl, service } = options
+  const { codec, timeout, signal, sessionTimeoutMs, acl, service, durable } = options
   const errors = optionErrors(options, checks)
   // The steps of health causes name options of the peer.
   if (Object.keys(options).some(name => !Object.hasOwn(checks, name)))
     errors.push('an option of Peer.open goes into the option peer, as in { peer: { thread: true } }')
-  resolveClientOptions({ codec, timeout, signal, sessionTimeoutMs, acl, service }, errors)
+  resolveClientOptions({ codec, timeout, signal, sessionTimeoutMs, acl, service, durable }, errors)
 }
 
-/** `sessionTimeoutMs` and `service` are the values of the variables, which the options override. */
+/** `sessionTimeoutMs`, `service` and `durable` are the values of the variables, which the options override. */
 export function clientOptionsOf(
   options: StartOptions,
   sessionTimeoutMs: number | undefined,
   service?: string,
+  durable?: boolean,
 ): ClientOptions<unknown> {
   return {
     codec: options.codec ?? json,
@@ -124,6 +126,7 @@ export function clientOptionsOf(
     sessionTimeoutMs: options.sessionTimeoutMs ?? sessionTimeoutMs,
     acl: options.acl,
     service: options.service ?? service,
+    durable: options.durable ?? durable,
     onExpiry: 'renew',
     wait: false,
   }

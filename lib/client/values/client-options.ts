@@ -47,6 +47,13 @@ export interface ClientOptions<T = Uint8Array> {
    * @default true: opening waits for a session, within `timeout`
    */
   readonly wait?: boolean | undefined
+  /**
+   * With false, writes do not wait for the fleet's store, and go on while it is down. A crash of all instances can then
+   * lose those of the last seconds, unless `durable()` has confirmed them. `IdAllocator` and `Schedule` still wait.
+   * It has no effect where the voters have data directories.
+   * @default true
+   */
+  readonly durable?: boolean | undefined
   /** The default timeout of a call, and the timeout of opening and closing, in ms. @default 30_000 */
   readonly timeout?: number | undefined
   /** The path that this client sees as `/`. It is not created. @default '/' */
@@ -110,6 +117,7 @@ const checks: Checks<ClientOptions> = {
   sessionTimeoutMs: positive,
   onExpiry: oneOf(['end', 'renew']),
   wait: trueOrFalse,
+  durable: trueOrFalse,
   timeout: positive,
   chroot: value => {
     const wrong = typeof value === 'string' ? validatePath(value) : 'not a string'
@@ -133,6 +141,7 @@ export function resolveClientOptions<T>(options: ClientOptions<T>, errors: reado
     sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
     onExpiry: options.onExpiry ?? 'end',
     wait: options.wait ?? true,
+    durable: options.durable ?? true,
     timeout: options.timeout ?? 30_000,
     chroot: options.chroot ?? '/',
     pendingCallsMax: options.pendingCallsMax ?? 65_536,
