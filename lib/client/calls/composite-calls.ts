@@ -28,7 +28,9 @@ export function create(
 ): Promise<string> {
   const fallback = options.ifMissing === true ? ({ code: 'NODE_EXISTS', result: path } as const) : undefined
   if (options.parents !== true) return requests.create(path, data, options, scope, finalPath, fallback)
-  return withFallback(fallback, createWithParents(requests, path, data, ownOptions(options), scope, finalPath))
+  const work = () =>
+    withFallback(fallback, createWithParents(requests, path, data, ownOptions(options), scope, finalPath))
+  return requests.storedAtEnd('create', path, scope, work)
 }
 
 export function set(
@@ -40,7 +42,7 @@ export function set(
 ): Promise<Stat> {
   if (!upserts('set', path, options)) return requests.set(path, data, options.version, scope)
   if (options.version !== undefined) throw badArguments('set: upsert and version exclude each other', path)
-  return upsert(requests, path, data, options.parents, scope)
+  return requests.storedAtEnd('set', path, scope, () => upsert(requests, path, data, options.parents, scope))
 }
 
 export function remove(requests: Requests, path: string, options: DeleteOptions, scope: CallScope): Promise<void> {
@@ -48,7 +50,8 @@ export function remove(requests: Requests, path: string, options: DeleteOptions,
   requests.deleteStep(path)
   const fallback = options.ifExists === true ? ({ code: 'NO_NODE', result: undefined } as const) : undefined
   if (options.recursive !== true) return requests.delete(path, options.version, scope, fallback)
-  return withFallback(fallback, deleteSubtree(requests, path, options.version, scope))
+  const work = () => withFallback(fallback, deleteSubtree(requests, path, options.version, scope))
+  return requests.storedAtEnd('delete', path, scope, work)
 }
 
 /** Sets a znode's data, or creates the znode if it is missing. */

@@ -1,6 +1,6 @@
 /** The last write and read of a client in each epoch, over all its sessions. A restore loses the end of an epoch. */
 import { DURABLE_PATHS } from '../../model/messages/peer-paths.js'
-import type { ClientRequest } from '../../model/messages/request.js'
+import { type ClientRequest, isZnodeWrite } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 
@@ -60,7 +60,7 @@ export class OwnWrites {
 
   /** Returns the number of a write, and undefined for any other request. */
   sent(request: ClientRequest): number | undefined {
-    return !isWrite(request) ? undefined : ++this.count
+    return isZnodeWrite(request) ? ++this.count : undefined
   }
 
   /** A refused write counts too: with `ifMissing`, the caller relies on the znode that has caused NODE_EXISTS. */
@@ -90,8 +90,4 @@ export class OwnWrites {
     else if (write.number > last.number) this.#writes[this.#writes.length - 1] = write
     if (this.#writes.length > EPOCHS_MAX) this.#writes.shift()
   }
-}
-
-function isWrite({ kind }: ClientRequest): boolean {
-  return kind === 'setData' || kind === 'create' || kind === 'delete' || kind === 'multi' || kind === 'setAcl'
 }

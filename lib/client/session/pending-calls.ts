@@ -4,6 +4,7 @@
  * - Calls are sent in the order in which they were made. Each settles exactly once.
  * - An abandoned call (timeout, abort) keeps its slot until its late reply arrives, so the others stay in order (C2).
  * - The number of calls and their data bytes are limited, queued and in flight together (R2).
+ * - A write that the peer refuses for its store waits aside, until `queueRefused` (store-waits.ts).
  * - This class has no clock: the caller passes the time.
  */
 
@@ -51,7 +52,10 @@ const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
   ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
   ['UNIMPLEMENTED', 'this version of the server does not support the request'],
   ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server accepts'],
-  ['STORAGE_LOW', 'this peer or the leader is low on disk space or on memory, or has lost its data directory'],
+  [
+    'STORAGE_LOW',
+    'this peer or the leader is low on disk space or on memory, or has lost its data directory, or the backup is near the limit of the store',
+  ],
   ['STORAGE_FAILED', 'the peer has lost its data directory, so only its memory has this write'],
   ['OVERLOADED', 'the peer has reached its limit of unanswered calls (`outstandingMax`)'],
   ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; request less at once'],
@@ -71,6 +75,9 @@ export class PendingCalls {
   readonly #waiting = new LinkedQueue<Entry>()
   /** In cxid order. */
   readonly #sent = new LinkedQueue<Entry>()
+  readonly #refused = new LinkedQueue<Entry>()
+  /** While true, no queued call is sent. */
+  isPaused = false
   #calls = 0
   #bytes = 0
   #lastCxid = 0
@@ -81,7 +88,11 @@ export class PendingCalls {
   }
 
   get count(): number {
-    return this.#waiting.size + this.#sent.size
+    return this.#waiting.size + this.#sent.size + this.#refused.size
+  }
+
+  get hasRefused(): boolean {
+    return this.#refused.size > 0
   }
 
   /** Whether a request of the client itself is unanswered, such as the read of a stream. */
@@ -111,9 +122,11 @@ export class PendingCalls {
    */
   expire(now: number, why?: string): number {
     const late = `within its timeout${why === undefined ? '' : `: ${why}`}`
-    for (const entry of this.#all())
-      if (deadlineOf(entry) <= now)
-        this.#abandon(entry, 'CONNECTION_LOSS', `${entry.cxid ? 'no answer' : 'not sent'} ${late}`)
+    for (const entry of this.#all()) {
+      if (deadlineOf(entry) > now) continue
+      const state = entry.cxid ? 'no answer' : entry.queue === this.#refused ? 'not applied' : 'not sent'
+      this.#abandon(entry, 'CONNECTION_LOSS', `${state} ${late}`)
+    }
     return this.#all().reduce((earliest, entry) => Math.min(earliest, deadlineOf(entry)), Number.POSITIVE_INFINITY)
   }
 
@@ -125,7 +138,7 @@ export class PendingCalls {
 
   /** Sends the waiting calls in order, up to the limit of calls in flight. */
   sendWaiting(send: (cxid: number, request: ClientRequest) => void): void {
-    while (this.#waiting.size > 0 && this.#sent.size < this.#limits.inFlight) {
+    while (!this.isPaused && this.#waiting.size > 0 && this.#sent.size < this.#limits.inFlight) {
       const entry = this.#waiting.first!
       entry.cxid = ++this.#lastCxid
       this.#sent.push(entry)
@@ -148,6 +161,21 @@ export class PendingCalls {
     entry.call.answered(answer)
   }
 
+  /** The peer has refused the write without effect, because its store is late. */
+  refused(cxid: number): void {
+    const entry = this.#sentAs(cxid)
+    if (entry === undefined) return
+    if (entry.settled || entry.call.internal === true) return this.failed(cxid, 'THROTTLED_OP', 'not-applied')
+    entry.cxid = undefined
+    this.#refused.push(entry)
+  }
+
+  /** Puts the refused writes ahead of the queued calls. */
+  queueRefused(): void {
+    if (!this.hasRefused) return
+    for (const entry of [...this.#refused.items(), ...this.#waiting.items()]) this.#waiting.push(entry)
+  }
+
   failed(cxid: number, code: ErrorCode, outcome: Outcome): void {
     const entry = this.#sentAs(cxid)
     if (entry === undefined) return
@@ -166,6 +194,7 @@ export class PendingCalls {
 
   /** The attachment has ended. Calls in flight fail, or are queued again if they are idempotent. */
   lost(code: ErrorCode, message: string): void {
+    this.queueRefused()
     const sent = this.#sent.items()
     const again = sent.filter(entry => entry.call.repeat === true && !entry.settled)
     for (const entry of again) this.#waitAgain(entry)
@@ -178,6 +207,7 @@ export class PendingCalls {
 
   /** The session has ended, and another one may follow. Queued calls fail, unless they are idempotent. */
   endWaiting(code: ErrorCode, message: string): void {
+    this.queueRefused()
     for (const entry of this.#waiting.items()) {
       if (entry.call.repeat === true) continue
       this.#forget(entry)
@@ -194,7 +224,7 @@ export class PendingCalls {
   }
 
   #all(): Entry[] {
-    return this.#sent.items().concat(this.#waiting.items())
+    return this.#sent.items().concat(this.#refused.items(), this.#waiting.items())
   }
 
   /** A reply is for the oldest call, and a refusal usually for the newest. So search from the nearer end. */

@@ -10,6 +10,7 @@
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import { withJsonForm } from '../../model/json-form.js'
+import { STORED_PATH } from '../../model/messages/peer-paths.js'
 import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { leaseMs } from '../../model/tree/session-record.js'
@@ -30,6 +31,10 @@ interface ReconnectorDependencies {
   changed(state: ClientState): void
   /** The client is attached. @param until returns the end of the session's lease. */
   held(until: () => number): void
+  /** The store has all lasting txns up to this zxid. */
+  stored(zxid: Zxid): void
+  /** The peer has refused a write, because its store is late. */
+  refused(): void
   /** The session has expired and will be renewed. */
   expired(): void
   /** The replica is about to close. */
@@ -177,7 +182,11 @@ export class Reconnector {
         attached: identity => this.#onAttached(identity),
         reply: (cxid, zxid, response) => {
           this.lastZxidSeen = later(this.lastZxidSeen, zxid)
-          this.pending.answered(cxid, { zxid, response })
+          if (response.kind === 'unstored' && response.response === undefined) {
+            this.pending.refused(cxid)
+            this.#session.refused()
+          } else if (response.kind !== 'unstored') this.pending.answered(cxid, { zxid, response })
+          else this.pending.answered(cxid, { zxid, response: response.response!, needs: response.needs })
           this.flush()
         },
         failed: (cxid, code, outcome) => {
@@ -185,7 +194,8 @@ export class Reconnector {
           this.pending.failed(cxid, code, outcome)
           this.flush()
         },
-        event: event => this.#session.listener()?.event(event),
+        event: event =>
+          event.path === STORED_PATH ? this.#session.stored(event.zxid!) : this.#session.listener()?.event(event),
         serving: serving => this.#onServing(serving),
         closing: () => this.#session.close(),
         draining: () => {

@@ -42,6 +42,11 @@ export interface CallScope {
   readonly session: number
   /** Throws if a reply at this zxid is too old. A read with this check is always sent in order, never looked up. */
   readonly accept?: (zxid: Zxid) => void
+  /**
+   * Set for a call that waits for the store once, at its end. `zxid` is the last txn that its answers need. `read` has
+   * written the value of its last `get`.
+   */
+  needs?: { zxid: Zxid; read?: Zxid | 'missing' }
   /** Only while the tracing channel has a subscriber. */
   readonly span: TracedCall | undefined
 }

@@ -27,6 +27,7 @@ import {
   INSPECT_PATHS,
   PEER_PATHS,
   QUESTION_PATHS,
+  RESUME_PATH,
   SECRETS_PATH,
 } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
@@ -37,6 +38,7 @@ import { ClientReports } from '../consumers/attached-consumers.js'
 import { ClientQuestions } from '../consumers/client-questions.js'
 import type { FleetConsumers } from '../consumers/fleet-consumers.js'
 import type { Inspect } from '../status/peer-inspection.js'
+import type { HeldAnswers } from './held-answers.js'
 import { HistoryReads, type RemoteHistory } from './history-reads.js'
 
 export interface PeerReadDependencies {
@@ -64,6 +66,8 @@ export function peerPathOf(request: ClientRequest): string | undefined {
   return request.kind === 'getData' && request.path.startsWith(PEER_PATHS) ? request.path : undefined
 }
 
+type StoreAnswers = Pick<HeldAnswers, 'isLate' | 'watch' | 'resume'>
+
 /** One for each peer, whose clients share their dependencies. */
 const historyReads = new WeakMap<PeerReadDependencies, HistoryReads>()
 
@@ -72,6 +76,7 @@ export class PeerReads {
   readonly #send: (cxid: number, request: ClientRequest) => void
   readonly #announce: (path: string) => void
   readonly #historyReads: HistoryReads
+  readonly #store: StoreAnswers | undefined
   readonly #answers = new Map<number, Response>()
   readonly #detached = new AbortController()
   /** Undefined until the client has reported a consumer. */
@@ -84,7 +89,9 @@ export class PeerReads {
     dependencies: PeerReadDependencies,
     send: (cxid: number, request: ClientRequest) => void,
     announce: (path: string) => void = () => undefined,
+    store?: StoreAnswers,
   ) {
+    this.#store = store
     this.#dependencies = dependencies
     this.#announce = announce
     this.#send = send
@@ -120,6 +127,7 @@ export class PeerReads {
   async #dataAt(path: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
     if (path === SECRETS_PATH && this.#dependencies.secrets) return jsonOf(this.#dependencies.secrets())
     if (path.startsWith(DURABLE_PATHS)) return this.#durability(path.slice(DURABLE_PATHS.length))
+    if (path === RESUME_PATH) this.#store?.resume()
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)
     if (path.startsWith(CONSUMER_REPORT_PATHS)) return this.#reported(path.slice(CONSUMER_REPORT_PATHS.length))
     if (path.startsWith(CONSUMER_LIST_PATHS))
@@ -177,7 +185,10 @@ export class PeerReads {
 
   #durability(wanted: string): Uint8Array | 'NO_NODE' {
     if (!/^0x[\da-f]{1,16}$/.test(wanted)) return 'NO_NODE'
-    return jsonOf(this.#dependencies.durability(zxidFromBigint(BigInt(wanted))))
+    const zxid = zxidFromBigint(BigInt(wanted))
+    const { store, ...report } = this.#dependencies.durability(zxid)
+    this.#store?.watch(zxid)
+    return jsonOf({ ...report, store: store && { ...store, isLate: this.#store?.isLate === true } })
   }
 
   async #inspected(query: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {

@@ -3,7 +3,8 @@ import { hasVolatileVoter } from '../../model/members/ensemble-config.js'
 import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { DurabilityReport } from '../../model/messages/durability.js'
-import type { Zxid } from '../../model/zxid.js'
+import { earlier, type Zxid } from '../../model/zxid.js'
+import type { UnstoredWrites } from '../clients/unstored-writes.js'
 import type { StoreStatus } from '../contracts/store-status.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
@@ -15,23 +16,24 @@ interface Reporter {
 }
 
 /** @param wanted the store is to get this zxid soon */
-export function reportDurability(peer: Reporter, wanted: Zxid): DurabilityReport {
+export function reportDurability(peer: Reporter, unstored: UnstoredWrites | undefined, wanted: Zxid): DurabilityReport {
   const [{ options, core }, store] = [peer, peer.store()]
   const { appliedList } = core.status
   const { zxid, tree } = core.replica
   // A fixed list does not say which members have disks, so a voter judges by itself.
   const isObserver = appliedList.members.some(({ id, role }) => id === options.id && role === 'observer')
   const hasDisks = !hasVolatileVoter(appliedList) && (isObserver || !options.inMemory)
-  if (store === undefined) {
+  if (store === undefined || unstored === undefined) {
     const losses = recoveriesOf(appliedList).map(id => ({ kept: zxidIn(id), epoch: zxidIn(id).epoch + 1 }))
     return { keptIn: hasDisks ? 'disks' : 'memory', epoch: zxid.epoch, losses: losses.reverse() }
   }
+  unstored.want(earlier(wanted, zxid))
   return {
     keptIn: hasDisks ? 'disks' : 'store',
     epoch: zxid.epoch,
     losses: store.writes.losses,
     store: {
-      stored: hasDisks ? zxid : store.writes.ask(wanted),
+      stored: hasDisks ? zxid : unstored.stored,
       listVersion: tree.get(MEMBERS_PATH)?.version ?? 0,
       warning: store.causes.find(({ code }) => code !== 'writes-lost')?.message,
     },

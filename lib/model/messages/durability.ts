@@ -28,10 +28,12 @@ export interface DurabilityReport {
 }
 
 export interface StoreReport {
-  /** A restore would keep at least this zxid. */
+  /** A restore would keep all that outlives the sessions up to this zxid. */
   readonly stored: Zxid
   /** Of the znode of the member list. A recovery changes it, so a write that checks it cannot cross one. */
   readonly listVersion: number
+  /** The peer refuses this client's lasting writes. Release 0.11 omits it. */
+  readonly isLate?: boolean | undefined
   /** The peer's first warning about its store. */
   readonly warning?: string | undefined
 }

@@ -12,6 +12,10 @@ export const SECRETS_PATH = `${PEER_PATHS}secrets`
 export const INSPECT_PATHS = `${PEER_PATHS}inspect/`
 /** A zxid follows, which the store is to get soon. The answer is a report of durability.ts. */
 export const DURABLE_PATHS = `${PEER_PATHS}durable/`
+/** The path of an event, whose zxid the store has. */
+export const STORED_PATH = `${PEER_PATHS}stored`
+/** The client sends its refused writes again after this read. The answer is NO_NODE. */
+export const RESUME_PATH = `${PEER_PATHS}resume`
 /** A report of consumers.ts follows. The peer keeps it while the client is attached. */
 export const CONSUMER_REPORT_PATHS = `${PEER_PATHS}consumer/`
 /** A query of consumers.ts follows. The answer is a list of the whole ensemble. */

@@ -19,7 +19,16 @@ interface Traceable {
   readonly trace?: TraceContext | undefined
 }
 
-export interface CreateRequest extends Traceable {
+/** A write of znodes. A step of a multi has no flag. */
+interface Flagged extends Traceable {
+  /**
+   * Only the client's own peer reads it. False: the answer need not wait for the store. True: the client waits for the
+   * store by itself, as an embedded one always does. Without it, the peer holds the answer back.
+   */
+  readonly durable?: boolean | undefined
+}
+
+export interface CreateRequest extends Flagged {
   readonly kind: 'create'
   readonly path: string
   readonly data: Uint8Array | null
@@ -28,18 +37,18 @@ export interface CreateRequest extends Traceable {
   /** ZooKeeper: createContainer, createTTL. Left out: create. */
   readonly lifetime?: Lifetime | undefined
 }
-export interface DeleteRequest extends Traceable {
+export interface DeleteRequest extends Flagged {
   readonly kind: 'delete'
   readonly path: string
   readonly version: number
 }
-export interface SetDataRequest extends Traceable {
+export interface SetDataRequest extends Flagged {
   readonly kind: 'setData'
   readonly path: string
   readonly data: Uint8Array | null
   readonly version: number
 }
-export interface SetAclRequest extends Traceable {
+export interface SetAclRequest extends Flagged {
   readonly kind: 'setAcl'
   readonly path: string
   readonly acl: Acl
@@ -60,7 +69,7 @@ export interface ObservedState {
   readonly zxid: Zxid
 }
 export type MultiStep = CreateRequest | DeleteRequest | SetDataRequest | CheckRequest
-export interface MultiRequest extends Traceable {
+export interface MultiRequest extends Flagged {
   readonly kind: 'multi'
   readonly steps: readonly MultiStep[]
 }
@@ -229,6 +238,13 @@ export type TraceableRequest = Extract<Request, { readonly kind: (typeof traceab
 
 export function isTraceable(request: ClientRequest): request is TraceableRequest {
   return traceable.has(request.kind)
+}
+
+export type ZnodeWrite = CreateRequest | DeleteRequest | SetDataRequest | SetAclRequest | MultiRequest
+
+export function isZnodeWrite(request: ClientRequest): request is ZnodeWrite {
+  const { kind } = request
+  return kind === 'setData' || kind === 'create' || kind === 'delete' || kind === 'multi' || kind === 'setAcl'
 }
 
 /** The trace context of a request, if it has one. */

@@ -47,6 +47,15 @@ export interface ErrorResponse {
   readonly code: ReplyCode
 }
 
+/** The answer to a write, for a client that waits for the store by itself. The core never gives it. */
+export interface UnstoredResponse {
+  readonly kind: 'unstored'
+  /** The answer holds once the store has this txn. */
+  readonly needs: Zxid
+  /** Undefined if the write was refused without effect, because the store is late. */
+  readonly response?: Response | undefined
+}
+
 export type ReadStepResponse = DataResponse | ChildrenResponse | ErrorResponse
 export type StepResponse = CreatedResponse | StatResponse | DoneResponse | ErrorResponse
 export type Response =
@@ -57,6 +66,7 @@ export type Response =
   | MultiResponse
   | DoneResponse
   | ErrorResponse
+  | UnstoredResponse
   | { readonly kind: 'acl'; readonly acl: Acl; readonly stat: Stat }
   | { readonly kind: 'paths'; readonly paths: readonly string[] }
   | { readonly kind: 'count'; readonly count: number }
@@ -68,9 +78,14 @@ export type Response =
 export interface ResponseAt {
   readonly zxid: Zxid
   readonly response: Response
+  /** See `UnstoredResponse`. */
+  readonly needs?: Zxid
 }
 
 export const DONE: DoneResponse = Object.freeze({ kind: 'done' })
+
+/** A request needs the store, which is late. It has no effect. The client port knows this answer by its identity. */
+export const STORE_REFUSAL: ErrorResponse = Object.freeze({ kind: 'error', code: 'THROTTLED_OP' })
 
 export function errorResponse(code: ReplyCode): ErrorResponse {
   return { kind: 'error', code }

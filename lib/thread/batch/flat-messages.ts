@@ -2,7 +2,7 @@
  * The frequent messages between the threads, as a flat list of numbers and strings. A structured clone of an object
  * writes the name of each field, and looks it up again. Both threads run one release, so this layout may change freely.
  */
-import { type ClientRequest, traceOf } from '../../model/messages/request.js'
+import { type ClientRequest, isZnodeWrite, traceOf } from '../../model/messages/request.js'
 import { DONE, type Response } from '../../model/messages/response.js'
 import type { TraceContext } from '../../model/messages/trace-context.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
@@ -102,11 +102,18 @@ const responses: FlatUnion<Response> = new FlatUnion<Response>({
     write: (to, { results }) => responses.writeList(to, results),
     read: from => ({ kind: 'multiRead', results: responses.readList(from) }),
   },
+  unstored: {
+    write: (to, { needs, response }) => responses.writeList(to.zxid(needs), response ? [response] : []),
+    read: from => ({ kind: 'unstored', needs: from.zxid(), response: responses.readList(from)[0] }),
+  },
 })
 
 export const flatMessages = new FlatUnion<ToPeer | ToApplication>({
   request: {
-    write: (to, { id, cxid, request }) => requests.write(to.put(id).put(cxid).put(traceOf(request)), request),
+    write(to, { id, cxid, request }) {
+      to.put(id).put(cxid).put(traceOf(request))
+      requests.write(to.put(isZnodeWrite(request) ? request.durable : undefined), request)
+    },
     read: from => ({ kind: 'request', id: from.next(), cxid: from.next(), request: readRequest(from) }),
   },
   reply: {
@@ -135,7 +142,9 @@ function lifetimeOf(value: Lifetime | true | undefined): Lifetime | undefined {
 
 function readRequest(from: ValueReader): ClientRequest {
   const trace = from.next<TraceContext | undefined>()
+  const durable = from.next<boolean | undefined>()
   const request = requests.read(from)
+  if (durable !== undefined) Object.assign(request, { durable })
   return trace === undefined ? request : Object.assign(request, { trace })
 }
 

@@ -13,6 +13,7 @@ import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { nextTick } from '../../platform/timers.js'
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
+import { UNSTORED } from '../jute/extensions.js'
 import { eventOf } from '../jute/model-values.js'
 import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
 import { JuteReader } from '../jute/reader.js'
@@ -203,13 +204,14 @@ export class WireConnection {
     if (pending === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)
     // Ignore the zxid of an early response: it is ahead of the responses still outstanding.
     if (pending === this.#first && !sameZxid(zxid, NO_ZXID)) this.#zxid = later(this.#zxid, zxid)
-    const code = error === 0 ? undefined : codeOf(error)
+    const code = error === 0 || error === UNSTORED ? undefined : codeOf(error)
     const why = code && fatalCodes.get(code)
     if (why !== undefined) {
       if (code !== 'SESSION_MOVED') pending.answered({ kind: 'refused', code }, this.#zxid)
       return this.fail(why, code)
     }
-    pending.answer = code === undefined ? pending.read!(reader, zxid) : errorResponse(code)
+    if (error === UNSTORED) pending.answer = readUnstored(reader, zxid, pending.read!)
+    else pending.answer = code === undefined ? pending.read!(reader, zxid) : errorResponse(code)
     this.#deliver()
   }
 
@@ -220,6 +222,14 @@ export class WireConnection {
       pending.answered(pending.answer, this.#zxid)
     }
   }
+}
+
+function readUnstored(reader: JuteReader, zxid: Zxid, read: WireCall<unknown>['read']): Response {
+  const needs = reader.zxid()
+  if (reader.remaining === 0) return { kind: 'unstored', needs }
+  const error = reader.int()
+  const response = error === 0 ? (read(reader, zxid) as Response) : errorResponse(codeOf(error))
+  return { kind: 'unstored', needs, response }
 }
 
 /** The server sends nothing more after these codes. */

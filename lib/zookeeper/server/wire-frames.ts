@@ -8,10 +8,10 @@ import { type ReplyCode, zookeeperCodes } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import { isTraceable } from '../../model/messages/request.js'
 import { requestRefusal } from '../../model/messages/request-check.js'
-import type { Response } from '../../model/messages/response.js'
+import type { Response, UnstoredResponse } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import { traceTrailer } from '../jute/extensions.js'
+import { requestTrailer, UNSTORED } from '../jute/extensions.js'
 import { asSeen, replyCodeOf, STATE_CONNECTED, typeOfEvent } from '../jute/model-values.js'
 import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
 import { JuteReader } from '../jute/reader.js'
@@ -39,7 +39,7 @@ export function readRequest(frame: Uint8Array, dataBytesMax: number): WireReques
   const reader = new JuteReader(frame)
   const xid = reader.int()
   const opCode = reader.int()
-  const translated = validated(withTrace(translate(opCode, reader), reader), dataBytesMax)
+  const translated = validated(withTrailer(translate(opCode, reader), reader), dataBytesMax)
   // The frame contains a secret. The channel zeroes its own copy.
   if (opCode === OpCode.auth) frame.fill(0)
   return { xid, opCode, translated }
@@ -53,11 +53,10 @@ export function readSaslToken(frame: Uint8Array): Uint8Array {
 }
 
 /** @param reader positioned after the request body */
-function withTrace(translated: Translated, reader: JuteReader): Translated {
+function withTrailer(translated: Translated, reader: JuteReader): Translated {
   const { request } = translated
   if (reader.remaining === 0 || !isTraceable(request)) return translated
-  const trace = traceTrailer.read(reader)
-  return trace === undefined ? translated : { ...translated, request: { ...request, trace } }
+  return { ...translated, request: { ...request, ...requestTrailer.read(reader) } }
 }
 
 function validated(translated: Translated, dataBytesMax: number): Translated {
@@ -100,9 +99,19 @@ export function writeResponse(
   code: ReplyCode | undefined,
   response: Response | undefined,
 ): void {
+  if (response?.kind === 'unstored') return writeUnstored(writer, { xid, opCode, translated }, zxid, response)
   const err = code === undefined ? 0 : zookeeperCodes[code]
   writeHeader(writer, opCode === OpCode.ping ? Xid.ping : xid, translated.zxid ?? zxid, err)
   if (code === undefined && response !== undefined) translated.answer(writer, response)
+}
+
+function writeUnstored(writer: JuteWriter, request: WireRequest, zxid: Zxid, unstored: UnstoredResponse): void {
+  const { needs, response } = unstored
+  writeHeader(writer, request.xid, zxid, UNSTORED)
+  writer.words(needs.epoch, needs.counter)
+  if (response === undefined) return
+  writer.int(response.kind === 'error' ? zookeeperCodes[response.code] : 0)
+  if (response.kind !== 'error') request.translated.answer(writer, response)
 }
 
 /** An error response that is sent out of order. */

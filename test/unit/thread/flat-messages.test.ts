@@ -41,11 +41,17 @@ const requests: Required<ClientRequest>[] = [
     mode: PERSISTENT_SEQUENTIAL_WITH_TTL,
     lifetime: { kind: 'ttl', ttlMs: 5 },
     trace,
+    durable: false,
   },
-  { kind: 'delete', path, version: 3, trace },
-  { kind: 'setData', path, data: new Uint8Array(2000).fill(200).subarray(1000), version: -1, trace },
+  { kind: 'delete', path, version: 3, trace, durable: true },
+  { kind: 'setData', path, data: new Uint8Array(2000).fill(200).subarray(1000), version: -1, trace, durable: false },
   { kind: 'check', path, version: 1, read: { of: 'children', zxid: zxid(1, 2) } },
-  { kind: 'multi', steps: [container, { kind: 'setData', path, data: new Uint8Array(), version: 0 }], trace },
+  {
+    kind: 'multi',
+    steps: [container, { kind: 'setData', path, data: new Uint8Array(), version: 0 }],
+    trace,
+    durable: false,
+  },
   { kind: 'multiRead', steps: [{ kind: 'getChildren', path, watch: false }] },
   { kind: 'exists', path, watch: true },
   { kind: 'getData', path, watch: false },
@@ -64,6 +70,8 @@ const responses: Required<Response>[] = [
   { kind: 'multi', failed: false, results: [{ kind: 'done' }, { kind: 'stat', stat }] },
   { kind: 'multiRead', results: [{ kind: 'data', data: null, stat }] },
   { kind: 'count', count: 3 },
+  { kind: 'unstored', needs: zxid(1, 2), response: { kind: 'stat', stat } },
+  { kind: 'unstored', needs: zxid(0, 0), response: undefined },
 ]
 const event: Required<WatchEvent> = { type: 'deleted', path, zxid: zxid(1, 2), siblings: ['a'] }
 

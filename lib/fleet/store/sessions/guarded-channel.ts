@@ -6,7 +6,7 @@
  * - Its next attachment waits before it reaches the core. So the session expires, and others get its locks.
  */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../client/channel/channel.js'
-import { errorResponse } from '../../../model/messages/response.js'
+import { STORE_REFUSAL } from '../../../model/messages/response.js'
 import { later } from '../../../model/zxid.js'
 import type { Logger } from '../../../platform/logger.js'
 import type { OutsideClient, OutsideSessions } from './outside-sessions.js'
@@ -71,7 +71,7 @@ function attachGuarded(
     },
     reply(cxid, zxid, response) {
       const isRefused = gate?.answered(cxid)
-      inOrder(() => receiver.reply(cxid, zxid, isRefused ? errorResponse('THROTTLED_OP') : response))
+      inOrder(() => receiver.reply(cxid, zxid, isRefused ? STORE_REFUSAL : response))
       if (isRefused && isBetterElsewhere()) inOrder(() => receiver.draining?.())
     },
     failed(cxid, ...why) {

@@ -2,9 +2,9 @@
  * A dialect gives requests the same semantics as at a local peer, on any server version.
  * Dialects are layered. This file has the bottom layers; watch-modes.ts and old-server.ts build on them.
  */
-import { ANY_VERSION, type ClientRequest, traceOf } from '../../../model/messages/request.js'
+import { ANY_VERSION, type ClientRequest, isZnodeWrite, traceOf } from '../../../model/messages/request.js'
 import { DONE } from '../../../model/messages/response.js'
-import { traceTrailer } from '../../jute/extensions.js'
+import { requestTrailer } from '../../jute/extensions.js'
 import type { WireCall } from '../calls/wire-call.js'
 import { wireCall } from '../calls/wire-calls.js'
 import type { Answered, WireConnection } from '../wire-connection.js'
@@ -18,7 +18,7 @@ export function sendDirect(connection: WireConnection, capabilities: ServerCapab
   return (request, answered) => {
     const call = levelFor(request) <= capabilities.level ? wireCall(request, capabilities) : undefined
     if (call === undefined) connection.completeLocally({ kind: 'refused', code: 'UNIMPLEMENTED' }, answered)
-    else connection.send(withTrace(call, request, capabilities), answered)
+    else connection.send(withTrailer(call, request, capabilities), answered)
   }
 }
 
@@ -61,15 +61,16 @@ export function withOrderedAuth(connection: WireConnection, send: Send): Send {
   return inOrder
 }
 
-/** Appends the request's trace context to its body. Only vivarium servers receive it. */
-function withTrace(call: WireCall, request: ClientRequest, { level }: ServerCapabilities): WireCall {
+/** Appends the request's trace context and flag to its body. Only vivarium servers receive them. */
+function withTrailer(call: WireCall, request: ClientRequest, { level }: ServerCapabilities): WireCall {
   const trace = traceOf(request)
-  if (trace === undefined || level !== Level.vivarium) return call
+  const durable = isZnodeWrite(request) ? (request.durable ?? true) : undefined
+  if ((trace === undefined && durable === undefined) || level !== Level.vivarium) return call
   return {
     ...call,
     write(writer) {
       call.write(writer)
-      traceTrailer.write(writer, trace)
+      requestTrailer.write(writer, { trace, durable })
     },
   }
 }

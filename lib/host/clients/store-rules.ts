@@ -1,0 +1,66 @@
+/**
+ * Which writes wait for the store. docs/guide/crashes.md has the same rules for users.
+ * - A change waits unless it concerns only ephemeral znodes and empty containers.
+ * - So does an answer that callers take for success: NODE_EXISTS, NO_NODE for a delete, and checks without a change.
+ * - A conflict confirms nothing, so its retry need not wait.
+ */
+import { outlivesSessions } from '../../core/lasting-changes.js'
+import type { DataTree } from '../../core/tree/data-tree.js'
+import type { CreateRequest, MultiStep, SetAclRequest, ZnodeWrite } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import { parentOf } from '../../model/tree/path.js'
+import { sessionOf } from '../../model/tree/znode.js'
+import { later, ZERO, type Zxid } from '../../model/zxid.js'
+import type { UnstoredWrites } from './unstored-writes.js'
+
+type Step = MultiStep | SetAclRequest
+type Changes = Pick<UnstoredWrites, 'changeOf' | 'stateOf' | 'childrenOf'>
+
+export function stepsOf(request: ZnodeWrite): readonly Step[] {
+  return request.kind === 'multi' ? request.steps : [request]
+}
+
+/** The txn that the store must have before the caller may take this answer as given. */
+export function neededBy(request: ZnodeWrite, response: Response, changes: Changes): Zxid {
+  const steps = stepsOf(request)
+  const results = response.kind === 'multi' ? response.results : [response]
+  const failed = results.findIndex(result => result.kind === 'error' && result.code !== 'OK')
+  if (failed >= 0) {
+    const [step, result] = [steps[failed], results[failed]!]
+    const code = result.kind === 'error' && result.code
+    const isAsWanted =
+      step?.kind === 'create'
+        ? code === 'NODE_EXISTS' && isLasting(step)
+        : step?.kind === 'delete' && code === 'NO_NODE'
+    return isAsWanted ? changes.stateOf(step!.path) : ZERO
+  }
+  const onlyChecks = steps.every(({ kind }) => kind === 'check')
+  return steps.reduce((needs, step, at) => {
+    const result = results[at]
+    if (step.kind !== 'check')
+      return later(needs, changes.changeOf(result?.kind === 'created' ? result.path : step.path))
+    if (!onlyChecks) return needs
+    return later(needs, step.read?.of === 'children' ? changes.childrenOf(step.path) : changes.stateOf(step.path))
+  }, ZERO)
+}
+
+/**
+ * Whether the request would add a lasting txn, as far as this replica can tell.
+ * @param refused the paths of the client's earlier writes that it will send again. This one must not overtake them.
+ */
+export function wouldLast(request: ZnodeWrite, tree: DataTree, refused: ReadonlySet<string>): boolean {
+  return stepsOf(request).some(step => {
+    if (step.kind === 'create' && !isLasting(step)) return false
+    if (refused.has(step.path)) return true
+    if (step.kind === 'check') return false
+    if (step.kind === 'create')
+      return step.mode.sequential || tree.get(step.path) === undefined || refused.has(parentOf(step.path))
+    const znode = tree.get(step.path)
+    if (znode === undefined) return false
+    return step.kind === 'delete' ? outlivesSessions(znode) : sessionOf(znode.owner) === undefined
+  })
+}
+
+function isLasting({ mode, lifetime, data }: CreateRequest): boolean {
+  return lifetime?.kind === 'container' ? Boolean(data?.length) : !mode.ephemeral
+}
