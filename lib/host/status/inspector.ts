@@ -98,5 +98,6 @@ function inspectMember(peer: StatusSource): InspectedMember {
       acked: acked.get(id),
     })),
     roles: peer.monitors.roles.changes,
+    crashes: peer.monitors.crashes.crashes,
   }
 }

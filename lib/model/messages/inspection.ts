@@ -28,6 +28,15 @@ export interface RoleChange {
   readonly epoch: number
 }
 
+/** A member that has ended without a stop: it has crashed, or the others have removed it for its silence. */
+export interface Crash {
+  readonly id: number
+  /** When its link ended. */
+  readonly at: number
+  readonly address: string
+  readonly service?: string | undefined
+}
+
 export interface InspectedLink {
   readonly id: number
   readonly address: string
@@ -92,6 +101,8 @@ export interface InspectedMember {
   readonly links: readonly InspectedLink[]
   /** Oldest first. */
   readonly roles: readonly RoleChange[]
+  /** Those that this member has seen in the last day. Release 0.11 omits them. */
+  readonly crashes?: readonly Crash[] | undefined
 }
 
 export interface InspectedSession {
@@ -143,6 +154,8 @@ export interface InspectedQueue {
   readonly dead: number
   /** The age of the oldest waiting item, or 0. */
   readonly oldestMs: number
+  /** Absent unless the queue is paused. */
+  readonly pausedAt?: number | undefined
 }
 
 export interface InspectedSchedule extends Omit<RunTally, 'due'> {

@@ -120,6 +120,11 @@ function stopLines({ lists }: ServerView, argument: Buffer): string {
     ...(stay ? [`Stay: ${stay}`] : []),
     ...(service ? [`Service: ${service}`] : []),
     ...lists.storeProblems().map(code => `Store problem: ${code}`),
+    ...lists
+      .crashes()
+      .map(
+        ({ id, at, address, service }) => `Crashed: ${id} ${Math.round(at)} ${address}${service ? ` ${service}` : ''}`,
+      ),
   ])
 }
 

@@ -1,0 +1,19 @@
+/** The crashes that several members have seen, as the admin page and `vivarium status` report them. */
+import type { Crash } from '../messages/inspection.js'
+
+/** Two members notice a silent end at different times, and by their own clocks. */
+const SAME_CRASH_MS = 60_000
+
+/** Each crash once, the newest first. A member that crashes again and again is listed as often as one witness saw it. */
+export function mergedCrashes(witnesses: readonly (readonly Crash[] | undefined)[]): Crash[] {
+  const merged: Crash[] = []
+  for (const crashes of witnesses) {
+    const unmatched = [...merged]
+    for (const crash of crashes ?? []) {
+      const known = unmatched.findIndex(({ id, at }) => id === crash.id && Math.abs(at - crash.at) < SAME_CRASH_MS)
+      if (known < 0) merged.push(crash)
+      else unmatched.splice(known, 1)
+    }
+  }
+  return merged.sort((a, b) => b.at - a.at)
+}
