@@ -74,6 +74,9 @@ export interface RestoreOptions extends CallOptions {
 /** For `vivarium undo`: `restoreAt` takes back only that transaction, or the recursive delete that it ended. */
 export const UNDO = Symbol('undo')
 
+/** For the admin page: `restoreAt` only creates, and rejects with BAD_VERSION if the znode exists. */
+export const IF_MISSING = Symbol('if missing')
+
 interface Undo {
   /** Overwrites a later change. */
   readonly force: boolean
@@ -82,6 +85,7 @@ interface Undo {
 
 export interface UndoOptions extends RestoreOptions {
   readonly [UNDO]?: Undo
+  readonly [IF_MISSING]?: boolean
 }
 
 const LIMIT = 100
@@ -132,13 +136,14 @@ export class ZnodeHistoryReader<T> {
   async planRestore(
     path: string,
     zxid: bigint,
-    recursive: boolean,
+    { recursive = false, [IF_MISSING]: mustBeMissing }: UndoOptions,
     scope: CallScope,
   ): Promise<() => Promise<string[]>> {
     const server = this.#requests.path(path)
     const then = checkedZxid('restoreAt', zxid)
     const differences = await this.#history.differences(server, then, undefined)
     const isGone = differences.some(each => each.path === server && this.#restoring(each)?.kind === 'create')
+    if (mustBeMissing && !isGone) throw new ZooKeeperError('BAD_VERSION', `${path} has been created again`, { path })
     const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
     const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
     const steps = this.#stepsFor(found)

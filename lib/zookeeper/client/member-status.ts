@@ -5,6 +5,7 @@
 import { isIP } from 'node:net'
 import type { Client } from '../../client/client.js'
 import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
+import type { Crash } from '../../model/messages/inspection.js'
 import { waitFor } from '../../platform/waits.js'
 import type { ConnectOptions } from './connect-options.js'
 import { formatServer, isStoreUrl, type Server } from './connect-string.js'
@@ -34,6 +35,8 @@ export interface MemberStatus {
   readonly service?: string
   /** The codes of `health()` that are about the member's store. Absent if there is none, and before release 0.6. */
   readonly storeProblems?: readonly string[]
+  /** The members that it has seen end without a stop. Absent if there is none. */
+  readonly crashes?: readonly Crash[]
 }
 
 export interface QueryOptions {
@@ -132,6 +135,10 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
   const stay = field(/^Stay: (\w+)/m)
   const service = field(/^Service: (\P{Cc}+)/mu)
   const storeProblems = answer.match(/(?<=^Store problem: )[a-z-]+$/gm)
+  const crashes = Array.from(
+    answer.matchAll(/^Crashed: (\d{1,3}) (\d{1,15}) ([^\s\p{Cc}]+)(?: (\P{Cc}+))?$/gmu),
+    ([, id, at, address, service]) => ({ id: Number(id), at: Number(at), address: address!, service }),
+  )
   return {
     role,
     epoch: Number(BigInt(zxid) >> 32n),
@@ -144,6 +151,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
     ...(stay && { stay }),
     ...(service && { service }),
     ...(storeProblems && { storeProblems }),
+    ...(crashes.length > 0 && { crashes }),
     ...(whyNotSafeToStop && { whyNotSafeToStop }),
   }
 }
