@@ -153,7 +153,8 @@ describe('links while the members change', () => {
   it('E9: settle on one link when both ends dial, on a network slow enough for dials to cross', async () => {
     for (let seed = 1; seed <= 2; seed++) {
       world = new World(seed, 200)
-      const all = await world.three(0, { tickMs: 2000 })
+      // The default probe is shorter than a round trip here, and would depose the leader.
+      const all = await world.three(0, { tickMs: 2000, probeTimeoutMs: 1000 })
       const [one, two] = all.filter(({ peer }) => peer.status.role !== 'leading') as [Machine, Machine]
       for (let round = 0; round < 25; round++) {
         await world.pass(5000)

@@ -16,7 +16,7 @@ interface Step {
 export const steps: readonly Step[] = [
   {
     row: '`confirmUpgrade()` or `status.upgrade`',
-    declarations: ['Peer.confirmUpgrade is gone', 'StatusReport.upgrade is gone'],
+    declarations: ['OpenedPeer.confirmUpgrade is gone', 'StatusReport.upgrade is gone'],
   },
 ]
 

@@ -246,7 +246,7 @@ describe('peer host', () => {
     const report = (message: string): Effect => ({ kind: 'report', level: 'info', message })
     core.react = () => [{ kind: 'wakeAt', at: 10_000 }, report('before'), stop, report('behind')]
     await host!.close()
-    expect(noted).to.deep.equal(['before'])
+    expect(noted).to.deep.equal(['closing: this peer stops serving', 'before'])
     expect(clock.pending).to.equal(0)
   })
 
