@@ -41,6 +41,7 @@ export class OpeningChannel implements Channel {
       clock,
       () => this.#wallClock.wall!(),
       () => this.#wallClock.isWallConfirmed?.() === true,
+      () => this.#wallClock.isWallDisputed?.() === true,
     )
     this.dataBytesMax = dataBytesMax
     this.warn = warn

@@ -7,6 +7,8 @@ export interface CorrectedClock extends Omit<Clock, 'afterLoop' | 'takeStall'> {
   machineWall(): number
   /** Whether `wall` is the time of a majority of clocks. False until this member has heard one. */
   isWallConfirmed(): boolean
+  /** Whether another member's clock disagrees with `wall`, and no majority decides. */
+  isWallDisputed(): boolean
 }
 
 /** A wall clock that has moved by this much against the monotonic one has stepped. */
@@ -16,10 +18,12 @@ export function correctedClock(
   clock: Omit<Clock, 'afterLoop' | 'takeStall'>,
   wall: () => number,
   isWallConfirmed: () => boolean,
+  isWallDisputed = (): boolean => false,
 ): CorrectedClock {
   const corrected: CorrectedClock = {
     wall,
     isWallConfirmed,
+    isWallDisputed,
     machineWall: () => clock.wall(),
     now: () => clock.now(),
     schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
