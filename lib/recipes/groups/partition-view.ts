@@ -7,6 +7,7 @@ import { map, type Observable } from 'rxjs'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { contendersIn } from '../lease/contender-order.js'
+import { isStaleClaim } from '../lease/wait-queue-view.js'
 import { type AnyClient, textOrNothing } from '../lease/znodes.js'
 import { LOCK } from '../locks/lock.js'
 
@@ -55,7 +56,8 @@ export function partitionView$(zk: AnyClient, path: string): Observable<Partitio
         const holders = new Map<string, string>()
         for (const [share, names] of locks) {
           const [first] = contendersIn(names, [LOCK])
-          if (first !== undefined) holders.set(share, znodes.get(`${shares}${share}/${first.name}`)!.value ?? '')
+          const holder = first && znodes.get(`${shares}${share}/${first.name}`)!
+          if (holder !== undefined && !isStaleClaim(zk, holder, stale)) holders.set(share, holder.value ?? '')
         }
         return {
           members: contendersIn([...joined.keys()], [MEMBER]).map(({ name: id }) => {

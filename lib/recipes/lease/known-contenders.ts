@@ -12,6 +12,7 @@ import { joinPath } from '../../model/tree/path.js'
 import type { OwnContender } from './contender.js'
 import { type Contender, compareContenders, contendersIn, inOrderOfCreation, mayRepeat } from './contender-order.js'
 import { warnOfForeignFences } from './foreign-fences.js'
+import { LEASES, refuseBesidePermits } from './mixed-kinds.js'
 import { sharedRead } from './per-path.js'
 import { answered } from './scope.js'
 import { untilGone } from './until-gone.js'
@@ -61,7 +62,7 @@ export class KnownContenders {
     await this.#list(signal)
     // The first read may have begun before the contender joined.
     if (!this.#listed.has(mine.name)) await this.#list(signal)
-    return this.#listed.has(mine.name) && this.#blockerOf(mine) === undefined
+    return this.#listed.has(mine.name) && this.#blockerOf(mine) === undefined && this.#granted(signal)
   }
 
   /** Resolves with true when the contender has the grant, and with false if its znode or its session is gone. */
@@ -88,8 +89,13 @@ export class KnownContenders {
       }
       // A list with numbers that repeat takes further reads, so it may be older than the wait's end.
       const isCurrent = outdated === undefined || (outdated !== this.#listed && !this.#all.some(mayRepeat))
-      return isCurrent || this.#exists(mine, signal)
+      return (isCurrent || (await this.#exists(mine, signal))) && this.#granted(signal)
     }
+  }
+
+  /** The last list has the own znode, so it also shows a semaphore that was there before. */
+  #granted(signal: AbortSignal): true | Promise<true> {
+    return !this.#listed.has(LEASES) || refuseBesidePermits(this.#zk, this.#queue.path, signal).then(() => true)
   }
 
   /** Takes a list that came with another answer. False without one, and if its order would take reads. */

@@ -18,11 +18,13 @@ import { joinPath } from '../../model/tree/path.js'
 import type { OwnContender } from '../lease/contender.js'
 import type { Attempt, FastPath } from '../lease/fast-path.js'
 import { Lease } from '../lease/lease.js'
+import { LEASE, LEASES, refuseBesideLock } from '../lease/mixed-kinds.js'
 import { aclFor, readParent } from '../lease/protection.js'
 import { answered, isUnknown, Retry, stateWhere, untilEnd } from '../lease/scope.js'
 import { staleFenceCheck } from '../lease/stale-fence.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, inContainers, ownPaths, settledPaths, uuid, withStats } from '../lease/znodes.js'
+import { ALL_LABELS } from './lock.js'
 
 /** A holder or a waiter of a `Semaphore`. */
 export interface PermitMember extends LineMember {
@@ -46,7 +48,6 @@ interface Grant extends Pick<Claim, 'wanted' | 'name'> {
   readonly steps: readonly MultiOp<string>[]
 }
 
-const LEASE = '-lease-'
 /** The index of the step that checks the number of permits. */
 const AGREEMENT = 1
 
@@ -64,11 +65,11 @@ export class Permits {
     this.path = path
     this.#total = total
     this.#acl = acl
-    this.leases = joinPath(path, 'leases')
+    this.leases = joinPath(path, LEASES)
   }
 
   get holders$(): Observable<readonly PermitMember[]> {
-    return membersBelow(this.#zk, this.leases).pipe(
+    return membersBelow(this.#zk, this.leases, true).pipe(
       map(leases => {
         const holders = new Map<string, PermitMember>()
         for (const [name, lease] of leases) {
@@ -218,16 +219,25 @@ export class Permits {
     const leave = (): Promise<void> => untilEnd(session, remove)
     const isFenceStale = staleFenceCheck(zk)
     try {
+      const refuseLock = () => refuseBesideLock(zk, this.path, ALL_LABELS, signal)
+      /** Sent behind the write, so that it adds no round trip. */
+      let lockCheck: Promise<void> | undefined
       const created = await answered(internals, signal, async () => {
         try {
-          return (await zk.withCodec(text).multi(all, { signal })).slice(steps.length) as Created[]
+          const writing = zk.withCodec(text).multi(all, { signal })
+          lockCheck = refuseLock()
+          // It is awaited below, unless the write fails.
+          lockCheck.catch(() => undefined)
+          return (await writing).slice(steps.length) as Created[]
         } catch (error) {
+          lockCheck = undefined
           return withStats(zk, await recover(error, prefix), signal)
         }
       })
       taken = created.map(({ path }) => path)
       const [first] = created
       const isOwned = created.length === wanted && first?.stat.ephemeralOwner === session.id
+      if (isOwned) await (lockCheck ?? refuseLock())
       if (isOwned && !(await isFenceStale(first.stat, signal)))
         return new Lease({ zk, ...first, others: taken.slice(1), session, leave })
       // If the session has ended meanwhile, the next one may have taken the permits.

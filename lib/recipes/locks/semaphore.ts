@@ -78,8 +78,8 @@ export class Semaphore {
   /**
    * Waits for permits. All of them belong to one lease.
    * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, with BAD_ARGUMENTS if other users of
-   * this semaphore have agreed on another number of permits, and with SESSION_EXPIRED or CLOSED when the client has
-   * ended.
+   * this semaphore have agreed on another number of permits or a lock has its path, and with SESSION_EXPIRED or CLOSED
+   * when the client has ended.
    *
    * @example await using lease = await semaphore.acquire({ permits: 2, signal })
    */

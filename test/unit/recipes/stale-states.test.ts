@@ -52,7 +52,7 @@ describe('the streams in recipes', () => {
     await ensemble.until(isOpen)
   })
 
-  it('W19: a cut-off instance hears only with a mark what it held, and a current value has no such field', async () => {
+  it('W19: a cut-off instance omits its own claims and marks the rest, and a current value has no mark', async () => {
     const [lock, semaphore] = [new Lock(zk, '/job'), new Semaphore(zk, '/permits', { permits: 1 })]
     const [group, partition] = [new Group(zk, '/group'), new Partition(zk, '/shares', 1)]
     const [queue, barrier] = [new Queue(zk, '/queue'), new DoubleBarrier(zk, '/barrier', { members: 1 })]
@@ -71,7 +71,27 @@ describe('the streams in recipes', () => {
     expect(current.map(value => 'stale' in value)).to.deep.equal(streams.map(() => false))
     ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
     await ensemble.advance(10_000)
-    expect(await ask()).to.deep.equal(current.map(value => ({ ...value, stale: true })))
+    const [member, withShares, ...others] = current.slice(5).map(value => ({ ...value, stale: true }))
+    expect(await ask()).to.deep.equal([undefined, member, { ...withShares, shares: [] }, ...others])
+  })
+
+  it('W19: two instances never see themselves as the leader', async () => {
+    const clients = [zk, await ensemble.client(ensemble.leader())]
+    const seen = clients.map(client => record(leader$(client, '/job')).values)
+    for (const [name, client] of clients.entries()) {
+      new Lock(client, '/job', { name: `${name}` }).acquire().catch(() => undefined)
+      await ensemble.advance(500)
+    }
+    const leaders = () => seen.map(values => values.at(-1)?.name)
+    expect(leaders()).to.deep.equal(['0', '0'])
+    ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
+    await ensemble.until(() => leaders()[1] === '1')
+    expect(leaders()).to.deep.equal([undefined, '1'])
+    await ensemble.advance(120_000)
+    expect([leaders()[0], await ensemble.run(firstValueFrom(leader$(zk, '/job')))]).to.deep.equal([
+      undefined,
+      undefined,
+    ])
   })
 
   it('W19: an outage does not repeat the leader, but a subscriber that got the mark hears its end', async () => {
