@@ -8,6 +8,7 @@
 import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import { FirstSeen } from '../../client/shared/first-seen.js'
+import { badArguments } from '../../client/values/client-options.js'
 import type { Stat } from '../../client/values/stat.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
@@ -24,6 +25,21 @@ export interface CountedZnode {
   readonly ttl: number | undefined
   /** The counter's option `acl`. */
   readonly acl: Acl | undefined
+}
+
+/**
+ * No Stat shows that a znode has a TTL. So a counter with a `ttl` has one leading zero, which kazoo and earlier releases
+ * ignore. Throws BAD_ARGUMENTS if a counter without `ttl` finds it, because the leader would delete its additions.
+ */
+export function checkTtlMark({ path, ttl }: CountedZnode, value: number | undefined, { dataLength }: Stat): void {
+  if (ttl !== undefined || value === undefined || dataLength !== `${value}`.length + 1) return
+  const remedy = 'Give this one the same ttl, or use another path'
+  throw badArguments(`Counter ${path}: it is in use with a ttl, and would return to 0. ${remedy}`, path)
+}
+
+/** The data of a counter's znode. */
+export function digitsOf({ ttl }: CountedZnode, value: number): string {
+  return ttl === undefined ? `${value}` : `${value < 0 ? '-' : ''}0${Math.abs(value)}`
 }
 
 const stamps = new WeakMap<ClientInternals, { readonly time: number; readonly sentAt: number }>()

@@ -16,7 +16,7 @@ import { joinPath } from '../../model/tree/path.js'
 import { aclFor } from '../lease/protection.js'
 import { answered, inDoubt, Retry, untilDone } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
-import { type CountedZnode, lifeLeftMs, noteSeen } from './counter-expiry.js'
+import { type CountedZnode, checkTtlMark, digitsOf, lifeLeftMs, noteSeen } from './counter-expiry.js'
 
 /** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
 const BATCH_TTL_MS = 1_200_000
@@ -173,11 +173,11 @@ export class CounterWriter {
       }
     return [
       requested ? op.set(mine, `${before}`) : op.create(mine, `${before}`, { ...this.#kind, acl: this.#acl }),
-      op.set(this.#znode.path, `${total}`, { version }),
+      op.set(this.#znode.path, digitsOf(this.#znode, total), { version }),
       ...(this.#last === undefined ? [] : [op.delete(this.#last)]),
       ...answers,
       // A second write passes over that version, so that the next writer's check works.
-      ...(version + 1 === ANY_VERSION ? [op.set(this.#znode.path, `${total}`)] : []),
+      ...(version + 1 === ANY_VERSION ? [op.set(this.#znode.path, digitsOf(this.#znode, total))] : []),
     ]
   }
 
@@ -241,11 +241,14 @@ export class CounterWriter {
       }),
     ])
     this.#acl = acl
+    if (found) checkTtlMark(this.#znode, found.value, found.stat)
     if (ttl !== undefined && found?.value && (await lifeLeftMs(this.#znode, found.stat)) <= 0)
       return { ...found, value: 0 }
     const create = async () => {
-      await counter.create(path, 0, { ifMissing: true, ttl, acl })
-      return counter.get(path)
+      await this.#zk.create(path, digitsOf(this.#znode, 0), { ifMissing: true, ttl, acl })
+      const created = await counter.get(path)
+      checkTtlMark(this.#znode, created.value, created.stat)
+      return created
     }
     return found ?? inContainers(counter, path, new AbortController().signal, create, acl)
   }

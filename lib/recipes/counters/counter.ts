@@ -1,6 +1,6 @@
 /** A distributed counter. The layout is that of kazoo's Counter: a whole number in decimal digits. */
 
-import { EMPTY, endWith, map, Observable, of, switchMap } from 'rxjs'
+import { EMPTY, endWith, map, Observable, of, switchMap, tap } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -12,7 +12,7 @@ import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/re
 import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import { SharedWork } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { type CountedZnode, lifeLeftForReadMs } from './counter-expiry.js'
+import { type CountedZnode, checkTtlMark, lifeLeftForReadMs } from './counter-expiry.js'
 import { CounterWriter, count, valuesAfter } from './counter-writer.js'
 
 /** The least pause between two checks of `value$` for an expiry, in case the leader's time does not advance. */
@@ -22,7 +22,8 @@ const CHECK_MS = 250
 export interface CounterOptions extends AclOptions {
   /**
    * In ms. After this time without an addition the counter is 0 again. Its znode is deleted later.
-   * A znode keeps the `ttl` of its creation, so use a new path to raise or remove it.
+   * A znode keeps the `ttl` of its creation, so use a new path to raise or remove it. The calls of a counter without
+   * `ttl` reject with BAD_ARGUMENTS at a path that is in use with one.
    *
    * @default never
    */
@@ -79,6 +80,7 @@ export class Counter {
         await zk.sync(this.path, { signal })
         try {
           const { value = 0, stat } = await zk.get(this.path, { signal })
+          checkTtlMark(this.#znode, value, stat)
           if (this.#znode.ttl === undefined || value === 0 || (await lifeLeftForReadMs(this.#znode, stat, signal)) > 0)
             return value
           // An addition may have come just in time.
@@ -95,7 +97,11 @@ export class Counter {
   /** The value now and after changes. @example counter.value$.subscribe(console.log) */
   get value$(): Observable<number> {
     const { data$ } = this.#znode.zk.at(this.path, count)
-    if (this.#znode.ttl === undefined) return data$.pipe(map(({ value }) => value ?? 0))
+    if (this.#znode.ttl === undefined)
+      return data$.pipe(
+        tap(({ value, stat }) => stat && checkTtlMark(this.#znode, value, stat)),
+        map(({ value }) => value ?? 0),
+      )
     return data$.pipe(
       // The end of the client also ends the wait for an expiry.
       endWith(undefined),
@@ -143,14 +149,16 @@ const busy = new WeakMap<AnyClient, Map<string, Additions>>()
  * addition is already part of a write.
  */
 function add(znode: CountedZnode, amount: number, signal: AbortSignal): Promise<number> {
-  const { zk, path } = znode
+  const { zk, path, ttl } = znode
+  // A batch has the `ttl` of its first addition.
+  const key = `${path}\0${ttl}`
   const paths = busy.get(zk) ?? new Map<string, Additions>()
   busy.set(zk, paths)
-  let additions = paths.get(path)
+  let additions = paths.get(key)
   if (additions === undefined) {
     additions = new Additions(znode)
-    paths.set(path, additions)
-    additions.run(() => paths.delete(path))
+    paths.set(key, additions)
+    additions.run(() => paths.delete(key))
   }
   return additions.join(amount, signal)
 }

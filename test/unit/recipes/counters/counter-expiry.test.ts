@@ -3,6 +3,25 @@ import { firstValueFrom } from 'rxjs'
 import { ZooKeeperError } from '../../../../lib/index.js'
 import { Counter } from '../../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
+import { refused } from '../../../support/refusal.js'
+
+describe('a counter without a ttl', () => {
+  for (const amount of [0, 5, -10])
+    it(`is refused at a path that is in use with one, at the value ${amount}`, async () => {
+      await using ensemble = await openEnsemble(1)
+      const zk = await ensemble.client()
+      const [expiring, lasting] = [new Counter(zk, '/hits', { ttl: 60_000 }), new Counter(zk, '/hits')]
+      await Promise.all([expiring.add(amount), ensemble.advance(10)])
+      const [added] = await ensemble.run(Promise.all([expiring.add(0), refused(lasting.add(), 'BAD_ARGUMENTS')]))
+      await refused(lasting.get(), 'BAD_ARGUMENTS')
+      await refused(firstValueFrom(lasting.value$), 'BAD_ARGUMENTS')
+      expect([added, await expiring.get()]).to.deep.equal([amount, amount])
+      await ensemble.advance(300_000)
+      expect([await lasting.add(amount), await lasting.add(0), await lasting.get()]).to.deep.equal(
+        Array(3).fill(amount),
+      )
+    })
+})
 
 describe('a read of a counter with a ttl', () => {
   it('writes nothing while the expiry is far', async () => {
