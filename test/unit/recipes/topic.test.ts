@@ -1,8 +1,8 @@
 /** The limits of Topic and and the cost of a message. */
 import { expect } from 'chai'
-import { lastValueFrom, toArray } from 'rxjs'
+import { lastValueFrom, retry, Subject, tap, toArray } from 'rxjs'
 import { Client, json } from '../../../lib/index.js'
-import { Topic } from '../../../lib/recipes/index.js'
+import { Topic, type TopicRecord } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
 import { resultOf, upTo } from '../../support/peers/observations.js'
@@ -31,6 +31,26 @@ describe('Topic', () => {
       { id: 1 },
     ])
     expect(await resultOf(topic.publish(3))).to.equal('CLOSED')
+  })
+
+  it('K13: emits a gap to a subscription that retry has begun, but not to one beside a running one', async () => {
+    const topic = new Topic(zk, '/topic')
+    const again = new Subject<void>()
+    const [records$, seen] = [topic.messages$(), [[], []] as unknown[][]]
+    const fails = tap(
+      (record: TopicRecord<unknown>) => record.type === 'message' && record.value === 1 && expect.fail(),
+    )
+    for (const [at, stream] of [records$.pipe(fails, retry({ delay: () => again })), records$].entries())
+      stream.subscribe(record => seen[at]!.push(record.type === 'message' ? record.value : record.type))
+    await ensemble.advance(100)
+    for (const value of [1, 2]) await topic.publish(value).then(() => ensemble.advance(100))
+    again.next()
+    await ensemble.advance(100)
+    await topic.publish(3).then(() => ensemble.advance(100))
+    expect(seen).to.deep.equal([
+      ['start', 'start', 'gap', 3],
+      ['start', 1, 2, 3],
+    ])
   })
 
   it('lists the backlog once for a subscriber that keeps up', async () => {
