@@ -2,9 +2,10 @@
 import { expect } from 'chai'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
-import { type AclOptions, type Lease, Lock, lead, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
+import { type AclOptions, type Lease, Lock, lead, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { resultOf } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 
 const { READ, CREATE, ADMIN, ALL } = Permission
 const USE = ALL - ADMIN
@@ -70,9 +71,7 @@ describe('the znodes of a recipe', () => {
     ["hides the client's own password hash", 'ann', [user('ann', USE)], [user('ann', USE)]],
     ['hides an entry that adds nothing to use', undefined, [world(USE), user('bob', ALL)], [world(USE)]],
     ['hides an administrator', 'ann', [user('bob', ALL), user('ann', USE)], [user('ann', USE)], /other entries.*bob/],
-    ['hides another user', 'ann', [user('bob', USE), user('ann', USE)], OPEN_ACL_UNSAFE, /all clients.*bob/],
     ['is unreadable', 'ann', [user('ann', CREATE)], [user('ann', ALL)], /own identities/],
-    ['is unreadable without credentials', undefined, [world(CREATE)], OPEN_ACL_UNSAFE, /all clients/],
   ]
   for (const [what, name, parents, expected, warning] of cases)
     it(`stay usable below an ACL that ${what}`, async () => {
@@ -80,5 +79,18 @@ describe('the znodes of a recipe', () => {
       await expectAcl(expected, semaphore, await clientOf(name))
       expect(warnings).to.have.length(warning === undefined ? 0 : 1)
       if (warning !== undefined) expect(warnings[0]).to.match(warning)
+    })
+
+  const uncopyable: [string, string | undefined, Acl][] = [
+    ['hides another user', 'ann', [user('bob', USE), user('ann', USE)]],
+    ['is unreadable without credentials', undefined, [world(CREATE)]],
+  ]
+  for (const [what, name, parents] of uncopyable)
+    it(`are refused below an ACL that ${what}, unless the recipe has its own`, async () => {
+      await root.create('/app', undefined, { acl: parents })
+      const zk = await clientOf(name)
+      expect((await refused(new Queue(zk, PATH).put(undefined as never), 'NO_AUTH')).message).to.include('option acl')
+      expect(await root.exists(PATH)).to.equal(undefined)
+      await new Queue(zk, PATH, { acl: OPEN_ACL_UNSAFE }).put(undefined as never)
     })
 })
