@@ -7,15 +7,16 @@ import { type CorrectedClock, correctedClock, StepDetector } from '../host/clien
 import type { MajorityClock } from '../host/members/majority-clock.js'
 import type { Clock } from '../platform/clock.js'
 
-const [CORRECTION, IS_CONFIRMED] = [0, 1]
+const [CORRECTION, IS_CONFIRMED, IS_DISPUTED] = [0, 1, 2]
 
 /** For the peer's thread. */
 export function shareCorrection(time: Pick<MajorityClock, 'onVote'>): SharedArrayBuffer {
-  const memory = new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT)
+  const memory = new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT)
   const cells = new BigInt64Array(memory)
-  time.onVote((correctionMs, isConfirmed) => {
+  time.onVote((correctionMs, isConfirmed, isDisputed) => {
     Atomics.store(cells, CORRECTION, BigInt(correctionMs))
     Atomics.store(cells, IS_CONFIRMED, isConfirmed ? 1n : 0n)
+    Atomics.store(cells, IS_DISPUTED, isDisputed ? 1n : 0n)
   })
   return memory
 }
@@ -35,5 +36,6 @@ export function applicationClock(clock: Clock, memory: SharedArrayBuffer, checkC
     }
     return wall + Number(Atomics.load(cells, CORRECTION))
   }
-  return correctedClock(clock, correctedWall, () => Atomics.load(cells, IS_CONFIRMED) === 1n)
+  const isSet = (cell: number) => (): boolean => Atomics.load(cells, cell) === 1n
+  return correctedClock(clock, correctedWall, isSet(IS_CONFIRMED), isSet(IS_DISPUTED))
 }

@@ -4,6 +4,7 @@
  *   follow a later correction back.
  * - If the jump persists for TRUSTED_AFTER_MS, it is accepted: the machine slept, or the clock was corrected.
  *   A time that most members' clocks agree on is accepted at once.
+ * - No forward jump is accepted while clocks disagree and no majority decides, because clients delete by txn times.
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
  * Leases and sessions never use the wall clock.
  */
@@ -37,6 +38,7 @@ export class TxnClock {
   /** Records the wall clock. It runs between txns too, so that a jump's warning and wait do not begin with a write. */
   note(now: Now): void {
     const ahead = now.wall - this.#expectedAt(now)
+    if (ahead > 0 && now.isDisputed) return
     if (ahead > AHEAD_MS && now.correctionMs === undefined) {
       if (this.#aheadSince === undefined) {
         this.#aheadSince = now.monotonic
