@@ -1,9 +1,12 @@
 /** Translates the arguments of Nest's `@Cron` into those of `Schedule.open`. */
+import { map, type Observable } from 'rxjs'
 import { badArguments } from '../../client/values/client-options.js'
 import { DAY_MS } from '../../model/timing.js'
 import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
+import { isObservable } from '../../platform/returned-work.js'
 import { cronTimes } from '../../recipes/schedule/cron-times.js'
 import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
+import { ownObservable } from '../../recipes/work/own-observable.js'
 
 /** The options of `@FleetCron`: those of `Schedule`, and the others of `@Cron`. */
 export interface FleetCronOptions extends ScheduleOptions {
@@ -31,15 +34,21 @@ const checks = {
 }
 
 /** @throws BAD_ARGUMENTS */
-export function scheduleArguments(time: CronTime, given: FleetCronOptions): [cron: string, options: ScheduleOptions] {
+export function scheduleArguments(
+  time: CronTime | Observable<string | undefined>,
+  given: FleetCronOptions,
+): [cron: string | Observable<string | undefined>, options: ScheduleOptions] {
   const { utcOffset, disabled, initialDelay, threshold, unrefTimeout, ...others } = given
   throwIfAny('', optionErrors({ utcOffset, disabled, initialDelay, threshold, unrefTimeout }, checks), 'BAD_ARGUMENTS')
   if (utcOffset !== undefined && others.timeZone !== undefined)
     throw badArguments('timeZone and utcOffset are both set: remove one')
   const options = { ...others, startWithin: others.startWithin ?? threshold }
-  if (isObject(time))
+  if (isObject(time) && !isObservable(time))
     return [expressionFor('toJSDate' in time ? time.toJSDate() : time), { ...options, timeZone: 'UTC' }]
-  return [cronExpression(time), { ...options, timeZone: timeZoneOf(others.timeZone, utcOffset) }]
+  const cron = isObservable(time)
+    ? ownObservable(time).pipe(map(each => each && cronExpression(each)))
+    : cronExpression(time)
+  return [cron, { ...options, timeZone: timeZoneOf(others.timeZone, utcOffset) }]
 }
 
 /** If both fields of days are set, either one makes a day due. For `@Cron`, a field with all its days is not set. */

@@ -2,9 +2,11 @@
  * The decorators that make a method a job. They only record it; job-runner.ts starts it.
  * The record is kept by prototype and method name, so it survives other decorators that replace the method.
  */
+import type { Observable } from 'rxjs'
 import { badArguments } from '../../client/values/client-options.js'
 import type { Codec } from '../../client/values/codec.js'
 import { isObject } from '../../platform/option-checks.js'
+import { refuseGenerator } from '../../platform/returned-work.js'
 import type { Lease } from '../../recipes/lease/lease.js'
 import type { LeadOptions } from '../../recipes/locks/lead.js'
 import type { QueueOptions } from '../../recipes/queue/queue.js'
@@ -19,13 +21,21 @@ export type JobDecorator<Argument> = <Method extends (argument: Argument) => unk
   descriptor: TypedPropertyDescriptor<Method>,
 ) => void
 
+/**
+ * An option of a job that follows an observable, such as a setting. A function gets the provider, once, at the boot.
+ *
+ * @example (reports: Reports) => reports.config.value$.pipe(map(({ cron }) => cron))
+ */
+// biome-ignore lint/suspicious/noExplicitAny: the function states the class of its provider
+export type LiveJobOption<T> = Observable<T> | ((provider: any) => Observable<T>)
+
 /** The options of `@OnLeader`: those of `lead`, without the limits. */
 export type OnLeaderOptions = Pick<LeadOptions, 'name' | 'acl' | 'layout'>
 
 /** The options of `@QueueWorker`: those of `Queue`, and these. */
 export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
-  /** How many items this instance processes at once, from 1 to 1000. @default 1 */
-  readonly concurrency?: number | undefined
+  /** How many items this instance processes at once, from 1 to 1000. An observable may also emit 0. @default 1 */
+  readonly concurrency?: number | LiveJobOption<number> | undefined
   /** The longest time for one item, in ms from 1, as in `Queue.work`. @default no limit */
   readonly runTimeoutMs?: number | undefined
   /** Decodes the items. @default the client's codec */
@@ -34,7 +44,11 @@ export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
 
 /** What a decorator was called with. */
 export type Declaration = { readonly path: string } & (
-  | { readonly kind: 'FleetCron'; readonly cron: CronTime; readonly options: FleetCronOptions }
+  | {
+      readonly kind: 'FleetCron'
+      readonly cron: CronTime | LiveJobOption<string | undefined>
+      readonly options: FleetCronOptions
+    }
   | { readonly kind: 'OnLeader'; readonly options: OnLeaderOptions }
   // biome-ignore lint/suspicious/noExplicitAny: a queue of any items
   | { readonly kind: 'QueueWorker'; readonly options: QueueWorkerOptions<any> }
@@ -55,9 +69,14 @@ const declared = new WeakMap<object, Map<string | symbol, readonly Declaration[]
  * \@FleetCron('/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
  * async report({ due, lease }: DueRun) {}
  * @param path names the job for the whole ensemble
- * @param cron as for `@Cron` of `@nestjs/schedule`: five fields, six that begin with the second, or a date
+ * @param cron as for `@Cron` of `@nestjs/schedule`: five fields, six that begin with the second, or a date. An
+ * observable gives expressions, or `undefined` to switch the job off, as in `Schedule.open`.
  */
-export function FleetCron(path: string, cron: CronTime, options: FleetCronOptions = {}): JobDecorator<DueRun> {
+export function FleetCron(
+  path: string,
+  cron: CronTime | LiveJobOption<string | undefined>,
+  options: FleetCronOptions = {},
+): JobDecorator<DueRun> {
   return declare({ kind: 'FleetCron', path, cron, options })
 }
 
@@ -103,6 +122,7 @@ function declare<Argument>(declaration: Declaration): JobDecorator<Argument> {
         `@${declaration.kind}('${declaration.path}') must be on a method that is not static, ` +
           'and needs experimentalDecorators in tsconfig.json',
       )
+    refuseGenerator(`@${declaration.kind} on ${String(name)}`, descriptor.value)
     const methods = declared.get(prototype) ?? new Map()
     declared.set(prototype, methods.set(name, [...(methods.get(name) ?? []), declaration]))
   }

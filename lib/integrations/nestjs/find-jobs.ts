@@ -8,6 +8,7 @@ export interface FoundJob {
   /** Such as `Reports.send`. */
   readonly name: string
   readonly declaration: Declaration
+  readonly instance: object
   readonly call: (argument: unknown) => unknown
 }
 
@@ -37,7 +38,12 @@ export function findJobs(discovery: DiscoveryService): FoundJob[] {
         if (other !== undefined)
           errors.push(`${other} and ${place} both have the path ${path}. Give each job its own, and provide it once`)
         placeByPath.set(path, place)
-        jobs.push({ name, declaration, call: argument => Reflect.get(instance, method).call(instance, argument) })
+        jobs.push({
+          name,
+          declaration,
+          instance,
+          call: argument => Reflect.get(instance, method).call(instance, argument),
+        })
       }
     }
   }

@@ -4,6 +4,7 @@ export type { CronTime, FleetCronOptions } from './cron-options.js'
 export {
   FleetCron,
   type JobDecorator,
+  type LiveJobOption,
   OnLeader,
   type OnLeaderOptions,
   QueueWorker,

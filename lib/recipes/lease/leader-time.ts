@@ -4,6 +4,7 @@
  * - vivarium's never go back (C12). After a clock was ahead, they do not advance until the leader's clock reaches them.
  *   Meanwhile this process uses its own wall clock.
  */
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { Clock } from '../../platform/clock.js'
 import { sharedRead } from './per-path.js'
@@ -41,7 +42,8 @@ export class LeaderTime {
 
   /** @param path of a znode without data. Each reading writes it and takes its `mtime`. */
   constructor(zk: AnyClient, path: string) {
-    this.#zk = zk
+    // A reading leaves nothing that a crash could lose.
+    this.#zk = withoutStoreWait(zk)
     this.#internals = internalsOf(zk)
     this.#path = path
   }

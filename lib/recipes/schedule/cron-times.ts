@@ -15,6 +15,8 @@ export interface CronTimes {
 /** Throws BAD_ARGUMENTS for an invalid expression or time zone, and for an expression that is never due. */
 export function cronTimes(expression: string, timeZone: string): CronTimes {
   const zone = zoneOf(timeZone)
+  if (typeof expression !== 'string')
+    throw badArguments(`Schedule: a cron expression must be a string, and has the type ${typeof expression}`)
   // An `import()` would let virtual time advance while the file loads.
   const { Cron } = requirePackage('croner')
   const read = () => {
@@ -60,7 +62,6 @@ const BOUNDS = [
 
 /** Rewrites what that package takes and croner refuses: a step from a value, and a step beyond the field's range. */
 function standardForm(expression: string): string {
-  if (typeof expression !== 'string') return expression
   const fields = expression.trim().split(/\s+/)
   if (fields.length < 5) return NICKNAMES.get(fields.join().toLowerCase()) ?? expression
   const bounds = BOUNDS.slice(fields.length === 5 ? 1 : 0)

@@ -49,6 +49,7 @@ interface SavedEnd extends SavedRun, Pick<EndedRun, 'outcome' | 'error'> {
 }
 
 export interface SavedState {
+  /** `off` while the job is switched off. */
   readonly cron: string
   readonly timeZone: string
   readonly since: number
@@ -76,8 +77,11 @@ export type Step =
 /** After a smaller step back of the clock, the schedule waits for its former time, so that no run repeats (K10). */
 const STEP_BACK_MS_MAX = 60_000
 
-/** Several missed runs collapse into the latest, which also replaces an earlier interrupted run. */
-export function nextStep(state: SavedState, times: CronTimes, now: number, limits: RunLimits): Step {
+/**
+ * Several missed runs collapse into the latest, which also replaces an earlier interrupted run.
+ * @param missed a run up to `since` that is still due after a change of the expression
+ */
+export function nextStep(state: SavedState, times: CronTimes, now: number, limits: RunLimits, missed?: number): Step {
   const { since, running, last } = state
   if (since > now + STEP_BACK_MS_MAX) return { settle: { ...interrupted(state, now), since: now } }
   const inTime = (due: number): boolean => now - due <= limits.startWithin
@@ -87,7 +91,7 @@ export function nextStep(state: SavedState, times: CronTimes, now: number, limit
     last.outcome !== 'interrupted' &&
     due > last.due &&
     due < last.ended
-  const due = times.latest(since, now)
+  const due = times.latest(since, now) ?? missed
   // The last run can be due again only if it began early, by a clock that was ahead.
   if (due !== undefined && due !== last?.due && inTime(due) && !fellInLastRun(due)) return { run: { due, attempt: 1 } }
   if (running === undefined) return { wait: times.next(now) }

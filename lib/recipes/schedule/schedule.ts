@@ -7,19 +7,25 @@
 
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
+import { DAY_MS, TIMER_MS_MAX } from '../../model/timing.js'
 import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { refuseGenerator } from '../../platform/returned-work.js'
+import { isObservable, refuseGenerator } from '../../platform/returned-work.js'
+import { onAbort } from '../../platform/waits.js'
+import { InUse } from '../lease/in-use.js'
+import type { Lease } from '../lease/lease.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import type { WaitOptions } from '../lease/scope.js'
+import { checkWait, sleep, type WaitOptions } from '../lease/scope.js'
 import { markStale } from '../lease/wait-queue-view.js'
 import { type AnyClient, textOrNothing } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
+import { followOption } from '../work/live-option.js'
 import { cronTimes } from './cron-times.js'
+import { expressionOf, ScheduleExpression } from './schedule-expression.js'
 import type { ScheduledJob } from './schedule-job.js'
 import { ScheduleLeader } from './schedule-leader.js'
 import { readState, type ScheduleState, shownState } from './schedule-state.js'
@@ -36,7 +42,7 @@ export interface ScheduleOptions extends RecipeOptions {
   readonly startWithin?: number | undefined
   /**
    * How many times a run may begin if its process stops, dies or is disconnected. With 1, no run is repeated.
-   * If it is given in a fleet with a store, each run first waits until the store has its attempt, for 4 s at most.
+   * In a fleet with a store, each run first waits until the store has its attempt.
    * @default 3, and a graceful stop does not use up the last one, so a rollout cannot drop a run
    */
   readonly attempts?: number | undefined
@@ -49,6 +55,20 @@ export interface ScheduleOptions extends RecipeOptions {
    */
   readonly runTimeoutMs?: number | undefined
 }
+
+interface Times {
+  readonly cron: string | Observable<string | undefined>
+  readonly timeZone: string
+}
+
+/** A call of `run`. */
+interface Job extends Times {
+  readonly job: ScheduledJob
+  readonly name: string | undefined
+  readonly signal: AbortSignal | undefined
+}
+
+const jobs = new InUse<Job>()
 
 /**
  * A cron job that runs in one of many processes.
@@ -69,14 +89,30 @@ export class Schedule {
   readonly #zk: Client<string>
   readonly #leader: ScheduleLeader
   readonly #options: RecipeOptions
+  readonly #times: Times
 
-  private constructor(zk: AnyClient, path: string, options: RecipeOptions, leader: ScheduleLeader) {
+  private constructor(zk: AnyClient, path: string, options: RecipeOptions, times: Times, leader: ScheduleLeader) {
     if (!(leader instanceof ScheduleLeader))
       throw badArguments('Schedule: call `await Schedule.open(…)` instead of `new Schedule(…)`')
     this.#zk = zk.withCodec(text)
     this.path = path
     this.#options = options
+    this.#times = times
     this.#leader = leader
+  }
+
+  /**
+   * Whether a schedule accepts this value as its expression. With it, a schema refuses a wrong setting when it is set.
+   *
+   * @example const schema = z.object({ cron: z.string().refine(Schedule.isExpression, 'is no cron expression') })
+   */
+  static isExpression(value: unknown): boolean {
+    try {
+      return Boolean(cronTimes(value as string, 'UTC'))
+    } catch (error) {
+      if (!hasCode(error, 'BAD_ARGUMENTS')) throw error
+      return false
+    }
   }
 
   /**
@@ -84,9 +120,19 @@ export class Schedule {
    *
    * @param path of the schedule. It is created on demand, and never deleted.
    * @param cron minute, hour, day of month, month, day of week; six fields begin with the second. Also `@daily` and the
-   * like. A changed expression takes effect when a process that has it becomes the leader.
+   * like. The expression of the process that leads holds. A change neither starts nor repeats a run, and a missed or
+   * interrupted run is still made if it is due under both expressions.
+   *
+   * It may be an observable, such as a setting, to which `run` subscribes. The value `undefined` switches the job off.
+   * An invalid value or an error is logged, and the last valid value stays. The process takes part from its first one.
+   * @example await Schedule.open(zk, '/schedules/report', config.value$.pipe(map(({ cron }) => cron)))
    */
-  static async open(zk: AnyClient, path: string, cron: string, options: ScheduleOptions = {}): Promise<Schedule> {
+  static async open(
+    zk: AnyClient,
+    path: string,
+    cron: string | Observable<string | undefined>,
+    options: ScheduleOptions = {},
+  ): Promise<Schedule> {
     const name = contenderName(zk, 'Schedule', path, options, [
       'timeZone',
       'startWithin',
@@ -110,17 +156,19 @@ export class Schedule {
     if (runTimeoutMs !== undefined && !isWhole(runTimeoutMs, 1, TIMER_MS_MAX))
       throw badArguments(`Schedule: runTimeoutMs must be a whole number from 1 to ${TIMER_MS_MAX}`, path)
     const acl = aclOption('Schedule', options)
-    const times = cronTimes(cron, timeZone)
+    // For an observable, this checks only the time zone.
+    cronTimes(isObservable(cron) ? '@daily' : cron, timeZone)
     const limits = { startWithin, attempts, survivesStops: options.attempts === undefined, waitForCompletion }
-    const leader = new ScheduleLeader({ zk, path, name, acl, cron, timeZone, times, limits, runTimeoutMs })
-    return new Schedule(zk, path, { name, acl }, leader)
+    const leader = new ScheduleLeader({ zk, path, name, acl, limits, runTimeoutMs })
+    return new Schedule(zk, path, { name, acl }, { cron, timeZone }, leader)
   }
 
   /**
    * Runs the job whenever it is due and this process leads. An error of the job is logged, and is the outcome.
    * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
    * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with
-   * NO_AUTH. `timeout` limits each wait for the leadership, as in `lead`.
+   * NO_AUTH. `timeout` limits each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client
+   * runs another job at the same path. If an observable expression ends without a valid value, so does the call.
    *
    * If the job returns an observable, the run lasts until that completes. A lost lease, `runTimeoutMs` and the end of
    * the client unsubscribe from it.
@@ -136,14 +184,73 @@ export class Schedule {
     const { signal, timeout } = options
     if (typeof job !== 'function') throw badArguments('run: job must be a function', this.path)
     refuseGenerator('run', job, this.path)
+    checkWait('run', signal, timeout)
+    if (signal?.aborted) return
+    const withdraw = this.#register({ ...this.#times, job, name: this.#options.name, signal })
     const leading = joinPath(this.path, 'leader')
-    do {
-      try {
-        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { ...this.#options, signal, timeout })
-      } catch (error) {
-        if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
+    const ended = new AbortController()
+    try {
+      const expression = await this.#follow(signal, ended.signal)
+      while (expression !== undefined && !signal?.aborted) {
+        const serve = (lease: Lease) => this.#leader.serve({ lease, job, expression })
+        await lead(this.#zk, leading, serve, { ...this.#options, signal, timeout })
       }
-    } while (!signal?.aborted)
+    } catch (error) {
+      if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
+    } finally {
+      ended.abort('ended')
+      withdraw()
+    }
+  }
+
+  /**
+   * Only one job of a path ever runs. A test may let one client stand for several processes, which then have the same
+   * expression, and the same function or their own names.
+   */
+  #register(own: Job): () => void {
+    const other = jobs.get(this.#zk, this.path)
+    if (other !== undefined && !other.signal?.aborted) {
+      const hasSameTimes = other.cron === own.cron && other.timeZone === own.timeZone
+      if (!hasSameTimes || (other.job !== own.job && other.name === own.name))
+        throw badArguments(`run: this client already runs a job at ${this.path}. Give each job its own path`, this.path)
+    }
+    return jobs.offer(this.#zk, this.path, own)
+  }
+
+  /** Resolves at the first valid value, or with undefined if the signal aborts before. Follows it until `ended`. */
+  async #follow(signal: AbortSignal | undefined, ended: AbortSignal): Promise<ScheduleExpression | undefined> {
+    const internals = internalsOf(this.#zk)
+    const { cron, timeZone } = this.#times
+    const woken = new AbortController()
+    let expression: ScheduleExpression | undefined
+    let failure: { readonly error: unknown } | undefined
+    const unsubscribe = followOption(internals, cron, {
+      what: 'the expression of a schedule',
+      path: this.path,
+      check: value => expressionOf(value, timeZone),
+      next: value => {
+        expression ??= new ScheduleExpression(value)
+        expression.set(value, internals.clock.now())
+        woken.abort('valid')
+      },
+      fail: error => {
+        failure = { error }
+        woken.abort('failed')
+      },
+    })
+    onAbort(ended, unsubscribe)
+    if (signal)
+      onAbort(
+        ended,
+        onAbort(signal, () => woken.abort('aborted')),
+      )
+    while (!woken.signal.aborted && !signal?.aborted) {
+      await sleep(internals, DAY_MS, woken.signal)
+      // It rejects if the client has ended.
+      await internals.nextSession({ signal })
+    }
+    if (failure) throw failure.error
+    return expression
   }
 
   /**

@@ -19,6 +19,7 @@ import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.js'
 import { Lease } from '../../../lib/recipes/lease/lease.js'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
+import { ScheduleExpression } from '../../../lib/recipes/schedule/schedule-expression.js'
 import { Topic } from '../../../lib/recipes/topic/topic.js'
 import { ObservableWork } from '../../../lib/recipes/work/observable-work.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
@@ -313,6 +314,30 @@ export const recipeMutants: readonly RecipeMutant[] = [
           const state = JSON.parse(String(read.value))
           const value = JSON.stringify({ ...state, since: state.since - 2000, last: undefined })
           return { ...read, value: value as unknown as Uint8Array }
+        }
+      }),
+  },
+  {
+    name: 'a new expression of a schedule also holds for the past',
+    rows: ['K20'],
+    scenario: { recipes: ['live-schedule'] },
+    apply: () =>
+      replaceMethod(ScheduleExpression.prototype, 'adopt', adopt => {
+        return function (this: ScheduleExpression, saved, moment) {
+          const adopted = adopt.call(this, saved, moment)
+          return adopted && { ...adopted, missed: this.current.times.latest(saved.since, adopted.state.since) }
+        }
+      }),
+  },
+  {
+    name: 'a new expression of a schedule drops a run that is due under both',
+    rows: ['K20'],
+    scenario: { recipes: ['live-schedule'] },
+    apply: () =>
+      replaceMethod(ScheduleExpression.prototype, 'adopt', adopt => {
+        return function (this: ScheduleExpression, saved, moment) {
+          const adopted = adopt.call(this, saved, moment)
+          return adopted && { state: adopted.state }
         }
       }),
   },

@@ -52,6 +52,12 @@ describe('simulation of leases and recipes', function () {
     expect(runs.reduce((sum, { grants }) => sum + grants, 0)).to.be.above(10)
   })
 
+  it('K20: holds for a schedule whose expression changes', async () => {
+    const runs = []
+    for (const seed of [1, 2, 3]) runs.push(await recipeRun(seed, { scenario: { recipes: ['live-schedule'] } }))
+    expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
+  })
+
   it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
     const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
     expect(violation, violation?.message).to.equal(undefined)

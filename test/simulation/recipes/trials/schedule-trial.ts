@@ -21,10 +21,13 @@ export const scheduleTrial: MakeTrial = ({ chain, random, mayRepeat, noting }) =
   /** With one attempt, also the runs that a restore has forgotten (A21). */
   const begun = new Set<number>()
   let hasGoneBack = false
+  let callers = 0
   const contenders = () => (chain.now(LEADER)?.children ?? []).flatMap(name => chain.now(`${LEADER}/${name}`) ?? [])
   return {
     async work(life) {
       let violation: Violation | undefined
+      // The callers of one client stand for several processes.
+      const name = `${life.name}#${callers++}`
       const job: ScheduledJob = async ({ due }) => {
         // A schedule keeps what its job throws, so the violation waits for the end of `run`.
         if (done.has(due.getTime())) violation = new Violation('K10', `${life.name} begins the run of ${due} again`)
@@ -34,7 +37,7 @@ export const scheduleTrial: MakeTrial = ({ chain, random, mayRepeat, noting }) =
         await life.pause(random.withProbability(0.1) ? random.between(0, 3000) : random.waiting(100))
       }
       while (life.goesOn) {
-        const schedule = await Schedule.open(life.zk, PATH, EVERY_SECOND, { name: life.name, attempts })
+        const schedule = await Schedule.open(life.zk, PATH, EVERY_SECOND, { name, attempts })
         const stop = new AbortController()
         const until = random.withProbability(0.5) ? random.waiting(3000) : Number.POSITIVE_INFINITY
         const stopping = (async () => {

@@ -12,6 +12,7 @@ import { groupTrial } from './group-trial.js'
 import { latchTrial } from './latch-trial.js'
 import { leadStreamTrial } from './lead-stream-trial.js'
 import { leadTrial } from './lead-trial.js'
+import { liveScheduleTrial } from './live-schedule-trial.js'
 import { lockTrial } from './lock-trial.js'
 import { memoryLimiterTrial } from './memory-limiter-trial.js'
 import { multiLockTrial } from './multi-lock-trial.js'
@@ -54,6 +55,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   shared: sharedTrial,
   'expiring-map': expiringMapTrial,
   'lead-stream': leadStreamTrial,
+  'live-schedule': liveScheduleTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -61,9 +63,10 @@ export const trials = { ...drawnTrials, ...separateTrials }
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
+ * So would `live-schedule`.
  */
 export const fleetTrials = Object.keys(trials).filter(
-  name => !['queue-workers', 'expiring-map', 'lead-stream'].includes(name),
+  name => !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule'].includes(name),
 )
 
 interface Run

@@ -1,6 +1,6 @@
 import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
 import { expect } from 'chai'
-import { defer, Observable } from 'rxjs'
+import { BehaviorSubject, defer, Observable } from 'rxjs'
 import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
 import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.js'
 import {
@@ -60,11 +60,48 @@ describe('the jobs of a Nest application', () => {
       expect(log.lines[0]).to.match(/^warn \[Vivarium\] Jobs.run stops, because the client has ended/)
     })
 
+    it('follows an observable of its provider, as a worker does with its concurrency', async () => {
+      class Jobs {
+        readonly cron$ = new BehaviorSubject<string | undefined>(undefined)
+        readonly limit$ = new BehaviorSubject(0)
+        readonly calls = new Set<string>()
+        tick = 0
+        report() {
+          this.tick++
+        }
+        send() {
+          this.calls.add('send')
+        }
+      }
+      decorate(
+        Jobs,
+        'report',
+        FleetCron('/schedules/tick', (jobs: Jobs) => jobs.cron$),
+      )
+      decorate(Jobs, 'send', QueueWorker('/mails', { concurrency: (jobs: Jobs) => jobs.limit$ }))
+      await new Queue(await ensemble.client(1, { codec: json }), '/mails').put(1)
+      const jobs = (await bootOn(1, [Jobs])).get(Jobs)
+      await sleep(5000)
+      expect([jobs.tick, jobs.calls.size]).to.deep.equal([0, 0])
+      jobs.cron$.next('@secondly')
+      jobs.limit$.next(1)
+      await sleep(3000)
+      expect([jobs.tick, jobs.calls.size]).to.deep.equal([3, 1])
+    })
+
+    it('refuses a function that gives no observable, and a generator method', async () => {
+      await refused(bootOn(1, [jobClass(FleetCron('/a', () => undefined as never))]), 'BAD_ARGUMENTS')
+      class Jobs {
+        async *run() {}
+      }
+      expect(() => decorate(Jobs, 'run', FleetCron('/a', '@daily'))).to.throw('generator function')
+    })
+
     /** The due times within ten days. */
     const dueTimes = (time: CronTime, options: FleetCronOptions) => {
       const times: string[] = []
       const [cron, given] = scheduleArguments(time, options)
-      const { next } = cronTimes(cron, given.timeZone ?? 'UTC')
+      const { next } = cronTimes(cron as string, given.timeZone ?? 'UTC')
       for (let due = next(NOW); due !== undefined && due < NOW + 10 * 86_400_000; due = next(due))
         times.push(new Date(due).toISOString().slice(8, 19))
       return times
