@@ -13,6 +13,12 @@ import { HostScript } from '../scripted/host-script.js'
 const [MINUTE, HOUR] = [60_000, 3_600_000]
 const EPOCH_MS = 1_800_000_000_000
 
+/** What three members log after a step of all their clocks. */
+const allSet = (seconds: number) =>
+  Array(3).fill(
+    `the clock of this machine was set forward by ${seconds} s. Sessions, locks and elections do not depend on it`,
+  )
+
 describe('the time of a member', function () {
   this.timeout(60_000)
   let script: HostScript
@@ -69,7 +75,7 @@ describe('the time of a member', function () {
       await begin([0, 0, 0])
       step(2 * HOUR, 1, 2, 3)
       await script.pass(2000)
-      expect([await stampError(), errors(), warnings]).to.deep.equal([7200, [7200, 7200, 7200], []])
+      expect([await stampError(), errors(), warnings]).to.deep.equal([7200, [7200, 7200, 7200], allSet(7200)])
     })
 
     it('C32: stays right after another member has left, and when the member is alone', async () => {
@@ -219,7 +225,7 @@ describe('the time of a member', function () {
       step(10 * MINUTE, 1, 2, 3)
       expect(errors()).to.deep.equal([600, 600, 600])
       await script.pass(MINUTE)
-      expect([await stampError(), warnings]).to.deep.equal([600, []])
+      expect([await stampError(), warnings]).to.deep.equal([600, allSet(600)])
     })
 
     it("is the machine's among three clocks that all differ", async () => {
