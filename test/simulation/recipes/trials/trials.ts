@@ -17,6 +17,7 @@ import { lockTrial } from './lock-trial.js'
 import { memoryLimiterTrial } from './memory-limiter-trial.js'
 import { multiLockTrial } from './multi-lock-trial.js'
 import { partitionTrial } from './partition-trial.js'
+import { queueKeysTrial } from './queue-keys-trial.js'
 import { queueTrial } from './queue-trial.js'
 import { queueWorkersTrial } from './queue-workers-trial.js'
 import { rateLimiterTrial } from './rate-limiter-trial.js'
@@ -56,6 +57,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'expiring-map': expiringMapTrial,
   'lead-stream': leadStreamTrial,
   'live-schedule': liveScheduleTrial,
+  'queue-keys': queueKeysTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -63,10 +65,10 @@ export const trials = { ...drawnTrials, ...separateTrials }
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
- * So would `live-schedule`.
+ * So would `live-schedule` and `queue-keys`.
  */
 export const fleetTrials = Object.keys(trials).filter(
-  name => !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule'].includes(name),
+  name => !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule', 'queue-keys'].includes(name),
 )
 
 interface Run
