@@ -73,6 +73,18 @@ export class FileProcesses implements ProcessRegistry {
     return 'ended'
   }
 
+  /**
+   * Writes down an end for each lock that is a copy. Call it only for a store that no other host uses: the process of a
+   * copied lock then runs on the original store, or not at all.
+   */
+  async endCopies(): Promise<void> {
+    for (const id of ((await readdir(this.#root).catch(unlessMissing)) ?? []).filter(isLockId)) {
+      // A process that is registering has no mark yet.
+      const mark = await readFile(join(this.#root, id, INODE), 'utf8').catch(unlessMissing)
+      if (mark && (await this.#markOf(id)) === undefined) await this.#markEnded(id, undefined)
+    }
+  }
+
   /** Locks a new folder if the own one has been deleted or replaced. */
   repair(): Promise<void> {
     return this.#inTurn(async () => {
