@@ -17,11 +17,15 @@ import { SessionTable } from './session/session-table.js'
 import { DataTree } from './tree/data-tree.js'
 import type { SharedChanges } from './tree/shared-znodes.js'
 
+const EPOCHS_KEPT = 16
+
 export class Replica {
   readonly tree: DataTree
   readonly sessions: SessionTable
   #zxid: Zxid
   #time: number
+  /** The last txn that it has applied of each earlier epoch. */
+  #epochEnds: readonly Zxid[] = []
 
   constructor(tree: DataTree, sessions: SessionTable, zxid: Zxid, time: number) {
     this.tree = tree
@@ -71,8 +75,14 @@ export class Replica {
   /** The txn has been applied, in full. */
   applied(zxid: Zxid, time: number): void {
     invariant(!isAtMost(zxid, this.#zxid), 'txns are applied in order, each once')
+    if (zxid.epoch !== this.#zxid.epoch) this.#epochEnds = [...this.#epochEnds.slice(-EPOCHS_KEPT), this.#zxid]
     this.#zxid = zxid
     this.#time = Math.max(this.#time, time)
+  }
+
+  /** Whether this txn is in its history. False also for an epoch before its image, or many epochs ago. */
+  hasApplied(zxid: Zxid): boolean {
+    return [...this.#epochEnds, this.#zxid].some(last => last.epoch === zxid.epoch && isAtMost(zxid, last))
   }
 
   /** What changed since the last call, for the next checkpoint. */

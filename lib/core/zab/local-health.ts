@@ -12,6 +12,8 @@ export class LocalHealth {
   /** Free disk space is below its minimum. */
   spaceLow = false
   directoryMissing = false
+  /** It is no reason for a handover, because all members have the same store. */
+  isStoreFull = false
   #heap: MemoryLevel = 'ample'
   #container: MemoryLevel = 'ample'
   /** The hosts exchange these. In the one flag of PROBEACK, a large tree would look like a low disk. */

@@ -5,11 +5,11 @@ import { ZnodeTable } from '../../core/table/znode-table.js'
 import { DataTree } from '../../core/tree/data-tree.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { SharedZnodes } from '../../core/tree/shared-znodes.js'
-import { systemZnode } from '../../core/tree/stored-znode.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { HistoryImage } from '../../model/tree/history-piece.js'
-import { nameOf } from '../../model/tree/path.js'
+import { nameOf, parentOf } from '../../model/tree/path.js'
 import type { ImageNodes } from '../../model/tree/replica-image.js'
 import { type StoredZnode, sessionOf, type Znode } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
@@ -24,6 +24,13 @@ export class RestoredZnodes {
 
   get ephemerals(): Iterable<readonly [path: string, znode: Znode]> {
     return this.#ephemerals.entries()
+  }
+
+  /** The paths in which the restored tree may differ from the backup. */
+  *changedPaths(): Generator<string> {
+    for (const [path] of this.ephemerals) yield* [path, parentOf(path)]
+    yield* [...SYSTEM_PATHS, MEMBERS_PATH]
+    yield* this.#quotaUsages
   }
 
   set(path: string, znode: StoredZnode): void {

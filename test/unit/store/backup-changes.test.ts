@@ -62,13 +62,40 @@ describe('backups with changes and copies', () => {
     expect(await layers()).to.eql([1, 5])
   })
 
-  it('keeps the changes that were added during the upload of a base', async () => {
-    await base(1)
-    await base(2, 20_000, { betweenParts: () => inline(1, 3) })
-    expect([await layers(), await layers('former')]).to.eql([
-      [2, 3],
-      [1, 3],
-    ])
+  describe('beside a reserved base', () => {
+    /** A base of zxid 2, whose parts are written. */
+    async function written() {
+      await base(1)
+      const reserved = (await backups.reserveBase(await changes(1, 2), signal))!
+      await reserved.write(zxid(1, 2), content(2, 20_000), {})
+      return reserved
+    }
+
+    it('takes changes of any size, and keeps those that are later than the base', async () => {
+      const reserved = await written()
+      for (let step = 1; step < 21; step++) await backups.addChanges(await changes(step, step + 1), signal)
+      await inline(21, 22)
+      await reserved.commit()
+      const all = Array.from({ length: 22 }, (_, at) => at + 1)
+      expect([await layers(), await layers('former')]).to.eql([all.slice(1), all])
+      await backups.verify(signal)
+    })
+
+    it('ends the reservation when another process writes the index, and deletes the parts', async () => {
+      const reserved = await written()
+      const other = open()
+      await other.addInline(await changes(1, 3), signal)
+      await refused(reserved.commit(), 'STORE_FAILED')
+      expect(await layers()).to.eql([1, 3])
+      await other.encryptAgain(signal)
+      expect(shared.names().filter(name => name.startsWith('backup-'))).to.have.length(1)
+    })
+
+    it('reserves none for a leader that is behind the backup, or of another ensemble', async () => {
+      await base(5)
+      for (const origin of [await changes(1, 4), { ...(await changes(1, 6)), bootstrapId: 'other' }])
+        expect(await backups.reserveBase(origin, signal)).to.equal(undefined)
+    })
   })
 
   it('A18: always has a copy of one to two hours, and one of one to two days', async () => {

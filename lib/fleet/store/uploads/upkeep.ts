@@ -13,8 +13,8 @@ import type { Uploader } from './uploader.js'
 
 /** The latest backup is read back at this interval. */
 const VERIFY_EVERY_MS = 300_000
-/** The pause between two looks for missing parts, with and without a caller that waits. Many parts lengthen it. */
-const LOOK_MS = { awaited: 1000, usual: 5000, perPart: 200, max: 10_000 }
+/** The pause between two looks for missing parts. Many parts lengthen it. */
+const LOOK_MS = { min: 5000, perPart: 200, max: 10_000 }
 /** Without `Store.hasObject` a look downloads the parts, at this mean rate. */
 const LOOK_BYTES_PER_MS = 64
 /** At a stop, such a download takes no more than this. */
@@ -85,14 +85,14 @@ export class Upkeep {
   }
 
   /** Looks for missing parts if that is due: while changes go out, and once after the last of them. */
-  async look(isAwaited: boolean, signal: AbortSignal): Promise<void> {
+  async look(signal: AbortSignal): Promise<void> {
     const { options, store } = this.#context
     const { latest, isBehind } = this.#uploader
     if (latest === undefined || (!isBehind && sameZxid(latest.zxid, this.#complete))) return
     const costMs = store.objects.hasObject
       ? Math.min(LOOK_MS.max, latest.parts * LOOK_MS.perPart)
       : latest.bytes / LOOK_BYTES_PER_MS
-    const pauseMs = Math.max(costMs, isAwaited ? LOOK_MS.awaited : LOOK_MS.usual)
+    const pauseMs = Math.max(costMs, LOOK_MS.min)
     if (pauseMs < VERIFY_EVERY_MS && options.clock.now() >= this.#lookedAt + pauseMs)
       await this.#look(this.#jobs.look, signal)
   }

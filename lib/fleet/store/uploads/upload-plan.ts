@@ -7,7 +7,9 @@ export interface UploadFacts {
   readonly uploads: readonly Pick<Layer, 'bytes'>[]
   /** Of the changes since the last of them. */
   readonly bytes: number
-  /** False if there is no time for a base, or the last one was too recent for this store. */
+  /** So many uploads must stay, because the leader does not know the changes after an earlier one. @default 1 */
+  readonly keepsMin?: number
+  /** False if answers wait, or the last base was too recent for this store. */
   readonly allowsBase: boolean
   readonly limits: { readonly maxBytes: number; readonly inlineBytesMax: number }
 }
@@ -17,20 +19,21 @@ export type UploadPlan = 'inline' | 'base' | { readonly keeps: number }
 
 /** Inline changes are sent again with each write of the index. */
 const INLINE_BYTES = 4096
-/** A larger merge would delay the next changes. */
-const MERGED_BYTES_MAX = 1024 * 1024
+/** Answers wait for a merge. It takes at most this share of the base, within these bounds. */
+const MERGED = { share: 1 / 16, min: 64 * 1024, max: 1024 * 1024 }
 /** Each upload makes the index larger, and a restore slower. */
 const UPLOADS_MAX = 32
 
-export function planUpload({ uploads, bytes, allowsBase, limits }: UploadFacts): UploadPlan {
-  if (bytesOf(uploads) + bytes > limits.maxBytes) return 'base'
+export function planUpload({ uploads, bytes, keepsMin = 1, allowsBase, limits }: UploadFacts): UploadPlan {
+  if (bytesOf(uploads) + bytes > totalBytesMax(uploads[0]!.bytes, limits.maxBytes)) return 'base'
   if (bytes <= Math.min(INLINE_BYTES, limits.inlineBytesMax)) return 'inline'
   // Smaller changes must not wait for a base. It follows them (`isBaseDue`).
   if (allowsBase && bytes >= uploads[0]!.bytes) return 'base'
   // Uploads of a similar size merge, so a change is sent again only a logarithmic number of times.
   let [keeps, merged] = [uploads.length, bytes]
-  const merges = (size: number) => size < 1.5 * merged && merged + size <= MERGED_BYTES_MAX
-  while (keeps > 1 && merges(uploads[keeps - 1]!.bytes)) merged += uploads[--keeps]!.bytes
+  const mergedMax = Math.min(MERGED.max, Math.max(MERGED.min, MERGED.share * uploads[0]!.bytes))
+  const merges = (size: number) => size < 1.5 * merged && merged + size <= mergedMax
+  while (keeps > keepsMin && merges(uploads[keeps - 1]!.bytes)) merged += uploads[--keeps]!.bytes
   return { keeps }
 }
 
@@ -39,6 +42,13 @@ export function isBaseDue(uploads: UploadFacts['uploads'], baseAgeMs: number, ma
   const [baseBytes, total] = [uploads[0]!.bytes, bytesOf(uploads)]
   // Only a base shows whether the tree has passed the size at which `health()` warns.
   const growthMax = baseBytes <= maxBytes / 2 && total > maxBytes / 2 ? 1.125 : 2
+  // The other half of the room is for the changes during the upload of the base.
+  if (total > (baseBytes + totalBytesMax(baseBytes, maxBytes)) / 2) return true
   // With a base each day, deleted data leave the store, and the former backup stays recent.
   return total >= growthMax * baseBytes || uploads.length >= UPLOADS_MAX || baseAgeMs > DAY_MS
+}
+
+/** Changes can follow a base at the limit too, so that deletes are stored. */
+function totalBytesMax(baseBytes: number, maxBytes: number): number {
+  return Math.max(maxBytes, baseBytes + maxBytes / 4)
 }

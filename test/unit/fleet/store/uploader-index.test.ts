@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import { Replica } from '../../../../lib/core/replica.js'
 import type { StoreContext } from '../../../../lib/fleet/store/store-task.js'
+import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.js'
 import { Uploader } from '../../../../lib/fleet/store/uploads/uploader.js'
 import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
 import { zxid } from '../../../../lib/model/zxid.js'
@@ -9,8 +10,11 @@ import { signal } from '../../store/stores.js'
 /** An uploader that has read indexes with these zxid counters, in this order. */
 async function afterReading(...counters: number[]): Promise<Uploader> {
   const core = { replica: Replica.empty(), status: { epoch: 1, appliedList: bootstrapIdField('abc') } }
-  const store = { intactBackup: async () => ({ zxid: zxid(1, counters.shift()!), bootstrapId: 'abc' }) }
-  const uploader = new Uploader({ host: { core }, store } as unknown as StoreContext, () => {})
+  const store = { intactBackup: async () => ({ zxid: zxid(1, counters.shift()!), bootstrapId: 'abc', uploads: [{}] }) }
+  const uploader = new Uploader(
+    { host: { core }, store } as unknown as StoreContext,
+    new ChangedPaths(core.replica, () => {}),
+  )
   while (counters.length > 0) await uploader.readIndex(signal)
   return uploader
 }

@@ -25,7 +25,9 @@ describe('planUpload', () => {
     ['merges no more than a store takes in time', [20e6, 800e3, 400e3], 400e3, { keeps: 2 }],
     ['takes a base when the new changes are as large', [1e6], 1e6, 'base'],
     ['goes on with changes while a base must wait', [1e6], 1e6, { keeps: 1 }, { allowsBase: false }],
-    ['never passes the limit', [60e6], 5e6, 'base', { allowsBase: false }],
+    ['never passes the limit', [40e6, 20e6], 5e6, 'base', { allowsBase: false }],
+    ['lets changes follow a base at the limit', [64e6], 5e6, { keeps: 1 }],
+    ['merges no uploads of a former leader', [1e6, 80e3, 10e3, 5e3], 5e3, { keeps: 4 }, { keepsMin: 4 }],
   ]
   for (const [name, sizes, bytes, plan, facts] of rows)
     it(name, () =>
@@ -101,10 +103,30 @@ describe('a base and its changes', () => {
     }
   })
 
-  it('leave out a znode that came and went, and so follow no base of another member', () => {
+  it('leave out a znode that came and went, unless another leader may have uploaded it', () => {
     for (const path of ['/lock', '/lock']) write(path)
     expect([...paths.capture(zxid(1, 1)).znodes].map(([path]) => path)).to.eql(['/'])
-    expect([paths.beginsAt(zxid(1, 1)), paths.beginsAt(zxid(1, 2))]).to.eql([true, false])
+    for (const path of ['/held', '/held']) write(path)
+    paths.lead()
+    expect([...paths.capture(zxid(1, 4)).znodes].map(([path]) => path)).to.have.members(['/', '/held'])
+  })
+
+  it('keep a znode that goes while a base is captured', async () => {
+    write('/lock')
+    await paths.captureBase(async () => {
+      const image = replica.image()
+      write('/lock')
+      expect([...paths.capture(zxid(1, 1)).znodes].map(([path]) => path)).to.have.members(['/', '/lock'])
+      return image
+    })
+  })
+
+  it('follow no state that is forgotten, or that this replica has never had', () => {
+    for (const path of ['/a', '/b']) write(path)
+    replica.applied(zxid(3, 1), 0)
+    paths.forgetUntil(zxid(1, 2))
+    const states = [zxid(1, 1), zxid(1, 2), zxid(1, 3), zxid(1, 4), zxid(2, 1), zxid(3, 1), zxid(3, 2)]
+    expect(states.map(each => paths.knows(each))).to.eql([false, true, true, false, false, true, false])
   })
 
   it('are refused with a gap, or without their end', async () => {

@@ -26,7 +26,7 @@ export const partsOf = ({ store }: StoredFleet) => [...store.objects.keys()].fil
 /** Writes bytes that do not compress, and leaves time for their upload. */
 export async function put(fleet: StoredFleet, path: string, bytes: number): Promise<void> {
   const { machine } = fleet.leader
-  await using zk = await machine.client<Uint8Array>({})
+  await using zk = await machine.client<Uint8Array>({ durable: false })
   await zk.set(path, fleet.random.bytes(bytes), { upsert: true })
   fleet.writes.acknowledge(path, machine.host!.core)
   await fleet.pass(4000)
@@ -136,7 +136,7 @@ export const fullStoreStories: readonly ProgressStory[] = [
       {
         file: 'lib/store/backup-objects.ts',
         from: 'this.garbage.sweepBriefly(dueIn(index), signal)',
-        to: 'this.deleteGarbage(signal)',
+        to: 'await this.deleteGarbage(signal)',
       },
       { file: 'lib/store/conditional-writes.ts', from: "!hasCode(error, 'STORE_FAILED')", to: 'true' },
     ],
@@ -270,6 +270,7 @@ export const fullStoreStories: readonly ProgressStory[] = [
       await fleet.stop(fleet.wanted)
       const older = partsOf(fleet)
       await beginIdle(fleet, 1)
+      await put(fleet, '/base', 9000)
       fleet.failStore(quota(fleet.store, 0))
       for (const name of partsOf(fleet)) if (!older.includes(name)) fleet.store.objects.delete(name)
       for (let count = 0; count < 5; count++) await put(fleet, '/more', 100)

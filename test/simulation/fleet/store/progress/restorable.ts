@@ -105,7 +105,8 @@ export const restorableStories: readonly ProgressStory[] = [
       const instances = fleet.wanted
       const { leader } = fleet
       for (const { machine } of instances) limited.add(machine)
-      await leader.zk!.create('/large', noise(40_000).toString('hex'))
+      await using zk = await leader.machine.client({ durable: false })
+      await zk.create('/large', noise(40_000))
       await fleet.never(ROW, () => !leader.leads && 'a limit for all causes an election', 20_000)
       for (const { machine } of fleet.followers) limited.delete(machine)
       await fleet.until(ROW, () => leader.leads && 'the leader does not hand over', 20_000)

@@ -144,7 +144,7 @@ const large: Story = {
     // A backup may take 64 objects.
     fleet.store.maxBytes = 4096
     const grow = async ({ machine }: Instance, path: string) => {
-      const zk = await machine.client<Uint8Array>({})
+      const zk = await machine.client<Uint8Array>({ durable: false })
       await zk.create(path, fleet.random.bytes(150_000))
       fleet.writes.acknowledge(path, machine.host!.core)
     }
@@ -161,7 +161,9 @@ const large: Story = {
     await first!.stop()
     const [second] = await fleet.begin(1)
     await grow(second!, '/too-much')
-    await fleet.until('A11', says(/the limit of this store/), 2 * BACKUP_MS)
+    await fleet.reports('A11', second!, 'store-full', 2 * BACKUP_MS)
+    const zk = await second!.machine.client({})
+    await zk.delete('/too-much')
     await fleet.takeWrites('A11', [second!], 5000)
   },
 }

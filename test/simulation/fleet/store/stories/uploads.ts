@@ -13,11 +13,11 @@ import { type Call, storeFaults } from '../virtual-store.js'
 const MONTH_SECONDS = 30 * 86_400
 const isPartWrite = ({ kind, name }: Call) => kind === 'write' && name.startsWith('backup-')
 
-/** One instance whose application is idle, with a base of this size. */
+/** One instance whose application is idle, with a base of this size. The client does not wait for the store. */
 async function beginWith(fleet: StoredFleet, bytes: number): Promise<Client<Uint8Array>> {
   const [first] = await fleet.begin(1)
   fleet.application.isIdle = true
-  const zk = await first!.machine.client<Uint8Array>({})
+  const zk = await first!.machine.client<Uint8Array>({ durable: false })
   await zk.create('/large', fleet.random.bytes(bytes))
   await fleet.pass(2 * BACKUP_MS)
   return zk
