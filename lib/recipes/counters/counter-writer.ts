@@ -6,6 +6,7 @@
  *   the leader does not starve.
  */
 
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
 import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { type Codec, text } from '../../client/values/codec.js'
@@ -90,6 +91,7 @@ export class CounterWriter {
       const own = doubtSince === undefined ? undefined : await this.#batchAt(mine)
       if (typeof own === 'number') {
         // Another process has applied this batch, so no write of this one has deleted the last.
+        await internals.durability.stored(undefined)
         this.end()
         return own
       }
@@ -133,7 +135,7 @@ export class CounterWriter {
     if (written !== undefined) justWritten.set(this.#znode, written)
     const forget = () => justWritten.get(this.#znode) === written && justWritten.delete(this.#znode)
     // If this fails, the TTL removes the znode.
-    const remove = () => this.#zk.delete(last, { ifExists: true }).finally(forget)
+    const remove = () => withoutStoreWait(this.#zk).delete(last, { ifExists: true }).finally(forget)
     answered(internalsOf(this.#zk), undefined, remove).catch(() => undefined)
   }
 
@@ -200,7 +202,11 @@ export class CounterWriter {
     const span = amounts.reduce((total, amount) => total + Math.abs(amount), 0)
     if (!Number.isSafeInteger(span)) return
     try {
-      await this.#zk.create(path, `${sum} ${span}`, { ...this.#kind, acl: this.#acl, ifMissing: true })
+      await withoutStoreWait(this.#zk).create(path, `${sum} ${span}`, {
+        ...this.#kind,
+        acl: this.#acl,
+        ifMissing: true,
+      })
     } catch (error) {
       // The counter was deleted. The next attempt creates it.
       if (!hasCode(error, 'NO_NODE')) throw error

@@ -10,12 +10,14 @@ import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, withLimi
  * Rejects with outcome `unknown` if the write may have taken effect.
  *
  * @param again the error code of the first step if the write has already taken effect
+ * @param waits false for a write that does not wait for the store
  */
 export async function once(
   internals: ClientInternals,
   signal: AbortSignal,
   again: ErrorCode,
   write: () => Promise<unknown>,
+  waits = true,
 ): Promise<void> {
   let unanswered = false
   try {
@@ -23,7 +25,8 @@ export async function once(
       try {
         await write()
       } catch (error) {
-        if (unanswered && hasCode(error, again) && (error as ZooKeeperError).index === 0) return
+        if (unanswered && hasCode(error, again) && (error as ZooKeeperError).index === 0)
+          return waits ? internals.durability.stored(undefined, signal) : undefined
         unanswered ||= isUnknown(error)
         throw error
       }

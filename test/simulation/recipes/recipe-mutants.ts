@@ -13,8 +13,7 @@ import { LocalLeases } from '../../../lib/core/session/local-leases.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { aborted } from '../../../lib/platform/waits.js'
-import { Counter } from '../../../lib/recipes/counters/counter.js'
-import { IdReserve } from '../../../lib/recipes/counters/id-reserve.js'
+import { IdBlocks } from '../../../lib/recipes/counters/id-blocks.js'
 import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.js'
 import { Lease } from '../../../lib/recipes/lease/lease.js'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
@@ -353,22 +352,11 @@ export const recipeMutants: readonly RecipeMutant[] = [
     scenario: { recipes: ['counter'] },
     apply: () => {
       const now = every(5)
-      const undoAdd = replaceMethod(Counter.prototype, 'add', add => {
-        return async function (this: Counter, amount, options) {
-          const value = await add.call(this, amount, options)
-          return this.path.endsWith('/ids') && now() ? value - 1 : value
+      return replaceMethod(IdBlocks.prototype, 'take', take => {
+        return async function (this: IdBlocks, size, signal) {
+          return (await take.call(this, size, signal)) - (now() ? 1 : 0)
         }
       })
-      // With a store, the blocks come from here.
-      const undoTake = replaceMethod(IdReserve.prototype, 'take', take => {
-        return async function (this: IdReserve, znode, size, until) {
-          return (await take.call(this, znode, size, until)) - (now() ? 1 : 0)
-        }
-      })
-      return () => {
-        undoAdd()
-        undoTake()
-      }
     },
   },
   {
