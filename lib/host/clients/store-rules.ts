@@ -4,7 +4,6 @@
  * - So does an answer that callers take for success: NODE_EXISTS, NO_NODE for a delete, and checks without a change.
  * - A conflict confirms nothing, so its retry need not wait.
  */
-import { outlivesSessions } from '../../core/lasting-changes.js'
 import type { DataTree } from '../../core/tree/data-tree.js'
 import type { CreateRequest, MultiStep, SetAclRequest, ZnodeWrite } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
@@ -45,19 +44,19 @@ export function neededBy(request: ZnodeWrite, response: Response, changes: Chang
 }
 
 /**
- * Whether the request would add a lasting txn, as far as this replica can tell.
+ * Whether the request would add a lasting txn, as far as this replica can tell. Deletes alone are never refused, because
+ * a full store may need them.
  * @param refused the paths of the client's earlier writes that it will send again. This one must not overtake them.
  */
-export function wouldLast(request: ZnodeWrite, tree: DataTree, refused: ReadonlySet<string>): boolean {
+export function needsStore(request: ZnodeWrite, tree: DataTree, refused: ReadonlySet<string>): boolean {
   return stepsOf(request).some(step => {
     if (step.kind === 'create' && !isLasting(step)) return false
     if (refused.has(step.path)) return true
-    if (step.kind === 'check') return false
+    if (step.kind === 'check' || step.kind === 'delete') return false
     if (step.kind === 'create')
       return step.mode.sequential || tree.get(step.path) === undefined || refused.has(parentOf(step.path))
     const znode = tree.get(step.path)
-    if (znode === undefined) return false
-    return step.kind === 'delete' ? outlivesSessions(znode) : sessionOf(znode.owner) === undefined
+    return znode !== undefined && sessionOf(znode.owner) === undefined
   })
 }
 

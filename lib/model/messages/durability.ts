@@ -11,6 +11,8 @@ export interface LossyRestore {
   readonly at?: number | undefined
   /** It lacks writes that the store had confirmed, because the backup was damaged or outdated. */
   readonly lacksStored?: boolean | undefined
+  /** The answers of all members had waited for the store, so only writes that do not wait may be lost. */
+  readonly hasWaited?: boolean | undefined
 }
 
 /** A record lists this many. The oldest entry stands for all earlier ones. */

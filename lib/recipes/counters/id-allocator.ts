@@ -1,6 +1,6 @@
 /**
  * Ids that are unique across processes. They are reserved from a counter in blocks before use, so a crash loses the
- * rest of a block and no id is issued twice. id-reserve.ts keeps that true when a restore takes the counter back.
+ * rest of a block and no id is issued twice.
  */
 
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
@@ -8,12 +8,10 @@ import { badArguments } from '../../client/values/client-options.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
-import { optionalWaitEnd, type WaitOptions, withLimits } from '../lease/scope.js'
+import { type WaitOptions, withLimits } from '../lease/scope.js'
 import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { Counter } from './counter.js'
-import { IdReserve } from './id-reserve.js'
-import { warnIfRecovered } from './repeated-ids.js'
+import { IdBlocks } from './id-blocks.js'
 
 /** Options of an `IdAllocator`. */
 export interface IdAllocatorOptions extends AclOptions {
@@ -27,8 +25,6 @@ interface Waiter {
   readonly signal: AbortSignal
   readonly resolve: (id: number) => void
   readonly reject: (error: unknown) => void
-  /** When this caller goes on without the store, on the client's clock. */
-  readonly until: number
 }
 
 /**
@@ -42,8 +38,7 @@ export class IdAllocator {
   /** The znode of the counter. */
   readonly path: string
   readonly #internals: ClientInternals
-  /** Resolves with the last id of a new block. */
-  readonly #takeBlock: (size: number, signal: AbortSignal | undefined) => Promise<number>
+  readonly #blocks: IdBlocks
   readonly #work: SharedWork
   readonly #block: number
   readonly #waiting = new Set<Waiter>()
@@ -58,15 +53,7 @@ export class IdAllocator {
    */
   constructor(zk: AnyClient, path: string, options: IdAllocatorOptions = {}) {
     checkNames(`IdAllocator ${path}`, options, ['block', 'acl'])
-    const acl = aclOption(`IdAllocator ${path}`, options)
-    const counter = new Counter(zk, path, { acl })
-    const until = () => [...this.#waiting].reduce((min, each) => Math.min(min, each.until), Number.POSITIVE_INFINITY)
-    this.#takeBlock = async (size, signal) => {
-      const reserve = await IdReserve.of(zk, path, signal)
-      if (reserve !== undefined) return reserve.take({ zk, path, acl }, size, until, signal)
-      await warnIfRecovered(zk, path, signal)
-      return counter.add(size, { signal })
-    }
+    this.#blocks = new IdBlocks(zk, path, aclOption(`IdAllocator ${path}`, options))
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
@@ -79,8 +66,8 @@ export class IdAllocator {
   /**
    * A new id. The ids of one allocator increase; those of several processes interleave by blocks. Gaps come from
    * processes that exit with unused ids, and from reservations whose answer never arrived.
-   * With a store, a crash of all instances leaves a gap of a million. While the store is down, that many ids are left.
-   * The first id waits for the store for 4 s at most, or half of `timeout`. If an id may repeat, it logs a warning.
+   * With a store, each new block waits until the store has it, also with `durable: false`.
+   * If an id may repeat, as after a restore from a damaged backup, it logs a warning.
    * Rejects as `Counter.add` does.
    *
    * @example const id = await ids.next({ timeout: 5_000 })
@@ -89,7 +76,7 @@ export class IdAllocator {
     return withLimits(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
-        const waiter = { signal, resolve, reject, until: optionalWaitEnd(this.#internals, signal) }
+        const waiter = { signal, resolve, reject }
         this.#work.join(signal)
         this.#waiting.add(waiter)
         onAbort(signal, () => {
@@ -109,7 +96,7 @@ export class IdAllocator {
       const size = Math.max(this.#block, this.#waiting.size)
       try {
         const calls = [...this.#waiting].map(({ signal }) => signal)
-        const last = await this.#work.run(calls, signal => unlessCancelled(signal, this.#takeBlock(size, signal)))
+        const last = await this.#work.run(calls, signal => unlessCancelled(signal, this.#blocks.take(size, signal)))
         if (last === undefined) continue
         this.#last = last
         this.#next = this.#last - size + 1

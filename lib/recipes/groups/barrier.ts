@@ -2,9 +2,12 @@
  * A barrier: processes wait while its znode exists. The layout is that of Curator's DistributedBarrier and of kazoo's
  * Barrier. The znode outlives the process that set it.
  */
+
 import { map, type Observable } from 'rxjs'
+import { sameChildren } from '../../client/calls/recipe-calls.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
+import { hasCode } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { warnOfIgnored } from '../../platform/ignored-options.js'
 import { aclFor } from '../lease/protection.js'
@@ -57,23 +60,40 @@ export class Barrier {
 
   /**
    * Resolves when the barrier is removed, or at once if it is not set. A removal counts even if the barrier is set
-   * again just afterwards. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
+   * again just afterwards. With a store, it waits until that has the removal.
+   * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
    * SESSION_EXPIRED or CLOSED when the client has ended.
    *
    * @example await barrier.wait({ signal, timeout: 60_000 })
    */
   wait(options: WaitOptions = {}): Promise<void> {
     return withLimits(this.#internals, `waiting at ${this.path}`, options, async signal => {
-      // The sync makes an earlier `set()` visible, even one at another peer.
-      await untilDone(this.#internals, signal, () => this.#zk.sync(this.path, { signal }))
-      let set: bigint | undefined
-      const removed = (state: ExistsState): boolean => {
-        if (!state.exists) return true
-        set ??= state.stat.czxid
-        return state.stat.czxid !== set
-      }
-      await stateWhere(this.#zk.exists$(this.path), removed, signal)
+      await untilDone(this.#internals, signal, async () => {
+        // The sync makes an earlier `set()` visible, even one at another peer.
+        await this.#zk.sync(this.path, { signal })
+        let set: bigint | undefined
+        const removed = (state: ExistsState): boolean => {
+          if (!state.exists) return true
+          set ??= state.stat.czxid
+          return state.stat.czxid !== set
+        }
+        await stateWhere(this.#zk.exists$(this.path), removed, signal)
+        await this.#removalStored(signal)
+      })
     })
+  }
+
+  /** A crash must not set the barrier again. Unlike a read, a check of its absence waits for the store. */
+  async #removalStored(signal: AbortSignal): Promise<void> {
+    const { durability } = this.#internals
+    if ((await durability.ofEpoch(signal)).keptIn !== 'store') return
+    try {
+      await this.#zk.multi([sameChildren(this.path, undefined)], { signal })
+    } catch (error) {
+      // It has been set again since.
+      if (!hasCode(error, 'BAD_VERSION')) throw error
+      await durability.stored(undefined, signal)
+    }
   }
 
   /** Whether the barrier is set, now and after every change. @example barrier.isSet$.subscribe(console.log) */

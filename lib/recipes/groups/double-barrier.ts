@@ -5,7 +5,9 @@
  * - The member with the lowest name leaves last and deletes `ready`. The others wait for it, so each watches one znode.
  * - `ready` without members is left over from a round whose members died. The next round deletes it.
  */
+
 import { map, merge, type Observable } from 'rxjs'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
 import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -75,7 +77,8 @@ export class DoubleBarrier {
     if (!isWhole(members, 1, MEMBERS_MAX))
       throw this.#refusal(path, `members must be a whole number from 1 to ${MEMBERS_MAX}`)
     this.path = path
-    this.#zk = zk
+    // A round ends with the sessions of its members, so `ready` need not outlive a crash.
+    this.#zk = withoutStoreWait(zk)
     this.#internals = internalsOf(zk)
     this.#members = members
     this.#acl = aclOption('DoubleBarrier', options)

@@ -96,7 +96,8 @@ export class Latch {
   }
 
   /**
-   * Resolves when all parts are done. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal,
+   * Resolves when all parts are done, and a store has that.
+   * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal,
    * and with SESSION_EXPIRED or CLOSED when the client has ended.
    *
    * @example await latch.wait({ signal })
@@ -105,7 +106,10 @@ export class Latch {
     return withLimits(this.#internals, `waiting for ${this.path}`, options, async signal => {
       // Before the client's first session, the replica may still have the latch of an earlier round.
       await this.#internals.nextSession({ signal })
-      await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)
+      await untilDone(this.#internals, signal, async () => {
+        const open = await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)
+        await this.#internals.durability.stored(open!.stat!.czxid, signal)
+      })
     })
   }
 
@@ -119,12 +123,18 @@ export class Latch {
     return Math.max(0, this.#count - (stat?.numChildren ?? 0))
   }
 
+  /** The caller acts on the result, so a crash must not take it back. */
+  async #storedRemaining(stat: Stat | undefined, signal: AbortSignal): Promise<number> {
+    await this.#internals.durability.stored(stat?.mzxid, signal)
+    return this.#remaining(stat)
+  }
+
   async #report(part: string, signal: AbortSignal): Promise<number> {
     const [zk, count] = [this.#zk.withCodec(text), `${this.#count}`]
     const acl = await aclFor(zk, this.path, signal, this.#acl)
     const stat = await this.#agreed(acl, signal)
     const left = this.#remaining(stat)
-    if (left === 0) return 0
+    if (left === 0) return this.#storedRemaining(stat, signal)
     const steps: MultiOp<string>[] = [
       op.create<string>(part, undefined, { acl }),
       op.set(this.path, count, { version: stat.version }),
@@ -136,7 +146,7 @@ export class Latch {
     } catch (error) {
       // The part was already reported, perhaps by an unanswered attempt.
       if (hasCode(error, 'NODE_EXISTS') && (error as ZooKeeperError).index === 0)
-        return this.#remaining(await zk.exists(this.path, { signal }))
+        return this.#storedRemaining(await zk.exists(this.path, { signal }), signal)
       throw error
     }
   }

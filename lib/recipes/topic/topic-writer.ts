@@ -5,6 +5,7 @@
  * - A publisher trims the backlog before its next write, so the backlog is bounded at any rate.
  */
 
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
 import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
@@ -199,7 +200,7 @@ export class TopicWriter {
 
   async #delete(numbers: readonly number[]): Promise<void> {
     try {
-      await this.#zk.multi(numbers.map(number => op.delete(this.#layout.message(number))))
+      await withoutStoreWait(this.#zk).multi(numbers.map(number => op.delete(this.#layout.message(number))))
     } catch (error) {
       if (!needsSplit(numbers, error)) throw error
       for (const half of halvesOf(numbers)) await this.#delete(half)

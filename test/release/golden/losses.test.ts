@@ -23,6 +23,25 @@ describe('the golden traces of a lossy restore', () => {
     }
   })
 
+  it('say whether the answers of all members had waited for the store', () => {
+    const old = decodeRecord(Buffer.from(RECORD))!
+    const list = {
+      version: zxid(21, 1),
+      members: [],
+      founding: successorOf(old.list.founding, '0x1400000005-000000000000'),
+    }
+    const lossOf = (...names: string[]) => {
+      const processes = names.map(process => ({ incarnation: process, process }))
+      return JSON.stringify(
+        withLosses({ ...old, list, epoch: 21, lossEpoch: 21 }, { ...old, processes }, 2000).losses![1],
+      )
+    }
+    expect(lossOf('+0.0:a', '+20000.0:')).to.equal(
+      '{"kept":{"epoch":20,"counter":5},"epoch":21,"at":2000,"hasWaited":true}',
+    )
+    expect(lossOf('+0.0:a', '+20000:')).to.equal('{"kept":{"epoch":20,"counter":5},"epoch":21,"at":2000}')
+  })
+
   it('name the loss in the token of a topic without messages', () => {
     expect(partsOf(positionOf('t0.0', '/news').folder)).to.deep.equal({ znode: undefined, loss: 0 })
     expect(partsOf(positionOf('t0-0-k.0', '/news').folder)).to.deep.equal({ znode: undefined, loss: 20 })

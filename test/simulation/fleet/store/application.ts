@@ -3,6 +3,7 @@
  * can, and holds a third that is its own. A lock has one holder, and its fences grow (A8).
  */
 
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
 import type { Client } from '../../../../lib/client/client.js'
 import { durable } from '../../../../lib/client/durable.js'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
@@ -89,6 +90,7 @@ export class Application {
     if (fleet.setting.workload && !fleet.setting.hasDisks) {
       void repeat(2 * CONFIRM_EVERY_MS, () => this.#confirm(zk))
       void repeat(2 * CONFIRM_EVERY_MS, () => this.#request(zk, process))
+      if (fleet.setting.durable !== false) void repeat(CONFIRM_EVERY_MS / 2, () => this.#writeAndWait(zk))
     }
     if (fleet.setting.hasClientPorts) void repeat(TURN_EVERY_MS, async () => (await hold('/outside')).release())
     if (fleet.setting.storeClients) void repeat(TURN_EVERY_MS, async () => (await hold('/job')).release())
@@ -127,7 +129,8 @@ export class Application {
     const [path, sentAt] = [`/write-${++this.#names}`, this.#fleet.time.now()]
     if (zk === undefined) return false
     try {
-      await zk.create(path)
+      // The random stories take these writes as progress, also while the store is down.
+      await (this.#fleet.setting.workload ? withoutStoreWait(zk) : zk).create(path)
     } catch (error) {
       this.#failed(error)
       return false
@@ -155,6 +158,11 @@ export class Application {
       verdict.report('A8', `${holder} has the fence ${lease.fence} of ${path}, after ${before.lease.fence}`)
     this.grants.set(path, { holder, lease, holds })
     return lease
+  }
+
+  async #writeAndWait(zk: Client): Promise<void> {
+    this.#fleet.writes.confirm([await zk.create(`/waited-${++this.#names}`)])
+    this.#fleet.count('waiting writes')
   }
 
   async #confirm(zk: Client): Promise<void> {

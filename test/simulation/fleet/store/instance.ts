@@ -184,6 +184,7 @@ export class Instance extends Supervised {
       VIVARIUM_NODE: proof === 'kubelet' ? undefined : this.#fleet.store.nodes.get(this.machine),
       VIVARIUM_STORE_LEASE_MS: storeLeaseMs?.toString(),
       VIVARIUM_SESSION_TIMEOUT: sessionTimeoutMs?.toString(),
+      ...(this.#fleet.setting.durable === false && { VIVARIUM_DURABLE: '0' }),
       ...(hasDisks && { VIVARIUM_DATA_DIR: '/virtual' }),
       ...(hasClientPorts && { VIVARIUM_SASL: `${sasl.username}:${sasl.password}` }),
     }

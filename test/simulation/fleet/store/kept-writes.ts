@@ -2,7 +2,7 @@
  * Watches every step of every core, and every acknowledged write.
  * - There is one leader in an epoch and one state at a zxid. An ensemble that is replaced commits nothing more (A1).
  * - Each new leader has every acknowledged write. Only a new ensemble after a crash may lack the last ones (A6).
- * - No leader lacks a write that `durable()` has confirmed (A20).
+ * - No leader lacks a write that has waited for the store, or that `durable()` has confirmed (A20).
  */
 import type { Effect } from '../../../../lib/core/effect.js'
 import type { SteppedCore } from '../../../../lib/host/stepped-core.js'

@@ -97,6 +97,7 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
     name: `A6: ${size} instances${isAhead ? ' ahead of the clock' : ''} with ${used.join(' and ') || 'calls'}; the store is ${store}; ${[...names, partialFault ?? []].flat().join(', ')}`,
     setting: {
       ...setting,
+      durable: !isOneService && new SeededRandom(seed, 'durable').withProbability(0.7),
       ...(!isOneService && servicesOf(seed)),
       ...(!isOneService && differentOptionsOf(seed, setting)),
       ...(!isOneService && setting.proof !== 'locks' && nodesOf(seed)),

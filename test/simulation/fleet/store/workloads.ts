@@ -71,7 +71,7 @@ function beginRecipes(names: readonly string[], world: World): Workload {
   const note = (text: string) => platform.note(text)
   const grants = new Grants({ chain, note, wakes: ({ process }) => time.now() - process.resumedAt <= WAKES_MS })
   const overtaken = () => platform.count('fenced writes')
-  const mayRepeat = () => world.hasDisks || platform.warnings.some(each => each.includes('going on without the store'))
+  const mayRepeat = () => world.hasDisks
   const trials = makeTrials(names, {
     seed,
     mayRepeat,

@@ -2,8 +2,8 @@
  * Those who do not have a fault make progress while it lasts. A story begins the fault, and names them.
  * Each of them must complete each task in every round, so one success before the fault takes hold is not enough.
  */
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
 import type { Client } from '../../../../../lib/client/client.js'
-import { durable } from '../../../../../lib/client/durable.js'
 import { ZooKeeperError } from '../../../../../lib/model/errors.js'
 import { Lock } from '../../../../../lib/recipes/index.js'
 import type { Instance } from '../instance.js'
@@ -17,7 +17,7 @@ const CALL = { timeout: 3000 }
 export interface Progress {
   /** The instances that do not have the fault. Each must write, and get a lock. */
   readonly instances: readonly Instance[]
-  /** False if the fault leaves no voter that can upload. Otherwise `durable()` must confirm the writes. */
+  /** False if the fault leaves no voter that can upload. Otherwise writes that wait must succeed too. */
   readonly isDurable: boolean
   /** Clients in other processes. Each asks for the same lock, which may fail, and must then read and write. */
   readonly workers?: readonly Client[]
@@ -76,19 +76,18 @@ function clientOf({ zk }: Instance): NonNullable<Instance['zk']> {
 }
 
 function write(zk: Client): Promise<unknown> {
-  return zk.create('/progress-', undefined, { ...CALL, sequential: true })
+  return withoutStoreWait(zk).create('/progress-', undefined, { ...CALL, sequential: true })
 }
 
 function lock(zk: Client): Promise<void> {
   return new Lock(zk, LOCK, { name: 'progress' }).run(() => {}, CALL)
 }
 
-/** A further client leaves each WRITES_LOST of the application's client to the application. */
+/** The application's own client may have `durable: false`. */
 async function writeDurably(instance: Instance): Promise<void> {
   const zk = await clientOf(instance).peer!.client()
   try {
-    await write(zk)
-    await durable(zk, { timeout: 10_000 })
+    await zk.create('/progress-', undefined, { timeout: 10_000, sequential: true })
   } finally {
     await zk.close()
   }

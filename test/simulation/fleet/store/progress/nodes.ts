@@ -1,4 +1,5 @@
 /** Instances share nodes, and one node is lost. Its kubelet reports nothing more, so no end is ever proven. */
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
 import type { PeerOptions } from '../../../../../lib/host/options/peer-options.js'
 import { makesProgress } from '../checkers/progress.js'
 import type { Instance } from '../instance.js'
@@ -150,7 +151,7 @@ export const nodeStories: readonly ProgressStory[] = [
     async play(fleet: StoredFleet) {
       await startOn(fleet, 'aba')
       fleet.failStore(spaceAlarm)
-      if (!isIdle) await fleet.leader.zk!.create('/uploaded')
+      if (!isIdle) await withoutStoreWait(fleet.leader.zk!).create('/uploaded')
       await fleet.until(ROW, votesOn(fleet, 'aab'), isIdle ? 30_000 : 10_000)
       await fleet.never(ROW, votesOn(fleet, 'aab'), 25_000)
       fleet.heal()

@@ -1,4 +1,5 @@
 /** A client in another process asks for an ephemeral znode while its member cannot write the record. */
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
 import { op } from '../../../../../lib/client/calls/transaction.js'
 import { PersistentNode, Queue, RateLimiter, Semaphore, Topic } from '../../../../../lib/recipes/index.js'
 import { makesProgress } from '../checkers/progress.js'
@@ -66,7 +67,7 @@ export const workerStories: readonly ProgressStory[] = [
     ],
     async play(fleet) {
       await beginIdle(fleet, 1)
-      const { zk } = await connectWorker(fleet)
+      const zk = withoutStoreWait((await connectWorker(fleet)).zk)
       const create = () => zk.create('/own', undefined, EPHEMERAL)
       fleet.failStore(noWrites)
       const multi = () => zk.multi([op.create('/plain'), op.create('/other', undefined, EPHEMERAL)])

@@ -37,7 +37,7 @@ const play: Story['play'] = async fleet => {
 }
 
 export function runTrials(names: readonly string[], seed = 1): Promise<StoreResult> {
-  return storeRun({ name: 'A6', setting: { workload: recipes(names) }, play }, seed)
+  return storeRun({ name: 'A6', setting: { workload: recipes(names), durable: false }, play }, seed)
 }
 
 export function runPromise(name: keyof typeof promises): Promise<StoreResult> {

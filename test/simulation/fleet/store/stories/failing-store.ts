@@ -9,6 +9,7 @@ const faults = { ...storeFaults, slow: () => ({ effectMs: 4000, answerMs: 4500 }
 const outages: Story[] = [
   ...(['slow', 'down', 'refusing'] as const).map<Story>(fault => ({
     name: `A7: while the store is ${fault}, a quorum takes writes and grants locks, and health() says so`,
+    setting: { durable: false },
     async play(fleet) {
       await fleet.begin(3)
       fleet.failStore(faults[fault])
@@ -131,6 +132,7 @@ const lostRecords: Story[] = [
   },
   {
     name: 'A9: a leader leaves the objects of another fleet alone, and goes on',
+    setting: { durable: false },
     async play(fleet) {
       const { objects, written } = fleet.store
       await fleet.stop(await fleet.begin(1))

@@ -52,7 +52,8 @@ async function writeAll(zk: Client<unknown>, value: string): Promise<void> {
   for (const path of ['/news', '/empty']) await new Topic(zk, path).publish(value)
 }
 
-const open = (worker: StoreClient) => worker.open<unknown>({ codec: json, onExpiry: 'renew', sessionTimeoutMs: 40_000 })
+const open = (worker: StoreClient) =>
+  worker.open<unknown>({ codec: json, onExpiry: 'renew', sessionTimeoutMs: 40_000, durable: false })
 
 /** Kills what still runs, and waits until the client has reached a new instance. */
 async function restore(fleet: StoredFleet, zk: Client<unknown>): Promise<void> {
@@ -68,6 +69,7 @@ async function restore(fleet: StoredFleet, zk: Client<unknown>): Promise<void> {
 export const outlivingClients = {
   survivorStreams: {
     name: 'A21: the streams of a survivor report writes that it never got, and an election gives no gap',
+    setting: { durable: false },
     async play(fleet) {
       await begin(fleet, 3)
       const followers = fleet.followers.map(each => ({
@@ -107,6 +109,7 @@ export const outlivingClients = {
   },
   remoteStreams: {
     name: 'A21: a client that was cut off meets a loss once, live and by its tokens, and a graceful stop gives no gap',
+    setting: { durable: false },
     async play(fleet) {
       const first = await begin(fleet, 1)
       const worker = new StoreClient(fleet, 'worker')

@@ -1,0 +1,122 @@
+/**
+ * Takes blocks of ids from a counter. With a store, a block is used only once the store has it.
+ * Release 0.11 gave up to RESERVE ids ahead of the store. So the first block after such a fleet's crash skips as many.
+ */
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
+import { op } from '../../client/calls/transaction.js'
+import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
+import { Chroot } from '../../client/values/chroot.js'
+import { badArguments } from '../../client/values/client-options.js'
+import type { Stat } from '../../client/values/stat.js'
+import { hasCode } from '../../model/errors.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { LOSSES_MAX, type LossyRestore, lossesBetween } from '../../model/messages/durability.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { ZERO, zxidFromBigint } from '../../model/zxid.js'
+import { NEVER_ABORTS } from '../../platform/waits.js'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
+import { PerPath } from '../lease/per-path.js'
+import { aclFor } from '../lease/protection.js'
+import { untilDone } from '../lease/scope.js'
+import { type AnyClient, inContainers } from '../lease/znodes.js'
+import { Counter } from './counter.js'
+import { count } from './counter-writer.js'
+
+const RESERVE = 1_000_000
+
+/** The allocators of one client write in turn. At once, each write would make all others conflict. */
+const turns = new PerPath<ConcurrencyLimit>()
+
+export class IdBlocks {
+  readonly #zk: AnyClient
+  readonly #path: string
+  readonly #acl: Acl | undefined
+  readonly #counter: Counter
+  /** The epoch of the last loss for which it has warned. */
+  #warnedFor: number | undefined
+
+  constructor(zk: AnyClient, path: string, acl: Acl | undefined) {
+    this.#counter = new Counter(zk, path, { acl })
+    this.#zk = zk
+    this.#path = path
+    this.#acl = acl
+  }
+
+  /** Resolves with the last id of a new block. An attempt that gets no answer leaves a gap. */
+  async take(size: number, signal: AbortSignal | undefined): Promise<number> {
+    const [zk, path] = [this.#zk, this.#path]
+    const internals = internalsOf(zk)
+    const { durability } = internals
+    const { store, losses } = await untilDone(internals, signal, () => durability.ofEpoch(signal))
+    if (store === undefined) {
+      // Without a store, nothing limits how far a recovery takes the counter back.
+      const stat = losses.length > 0 && (await untilDone(internals, signal, () => zk.exists(path, { signal })))
+      if (stat)
+        this.#warn(lossesSince(stat, losses), 'the ensemble was recovered from a copy that may lack the last writes')
+      return this.#counter.add(size, { signal })
+    }
+    return untilDone(internals, signal, async () => {
+      const { last, stat } = await turns.use(
+        { zk, owner: internals, path },
+        () => new ConcurrencyLimit(1),
+        limit => limit.run(signal ?? NEVER_ABORTS, () => this.#add(size, signal)),
+      )
+      await durability.stored(stat.mzxid, signal, { always: true })
+      return last
+    })
+  }
+
+  async #add(size: number, signal: AbortSignal | undefined): Promise<{ last: number; stat: Stat }> {
+    const internals = internalsOf(this.#zk)
+    const [{ losses, store }, { value = 0, stat }] = await Promise.all([
+      internals.durability.report(ZERO, signal),
+      this.#readOrCreate(signal),
+    ])
+    const last = value + reservesIn(lossesSince(stat, losses)) * RESERVE + size
+    if (!Number.isSafeInteger(last))
+      throw badArguments(`IdAllocator ${this.#path}: the ids would exceed the safe integer range`, this.#path)
+    // A new counter may replace one that the restore has lost.
+    const damaged = (stat.version === 0 ? losses : lossesSince(stat, losses)).filter(each => each.lacksStored)
+    this.#warn(damaged, 'the fleet was restored from a damaged or outdated backup')
+    // A write in flight can outlast a recovery. It would then hide that loss from all allocators.
+    const steps = [
+      op.check(MEMBERS_PATH, { version: store?.listVersion }),
+      op.set(new Chroot(chrootOf(this.#zk)).toServer(this.#path), last, { version: stat.version }),
+    ] as const
+    const whole = withoutStoreWait(internals.withoutChroot() as AnyClient).withCodec(count)
+    return { last, stat: (await whole.multi(steps))[1] }
+  }
+
+  async #readOrCreate(signal: AbortSignal | undefined) {
+    const [counter, path] = [withoutStoreWait(this.#zk).withCodec(count), this.#path]
+    try {
+      return await counter.get(path, { signal })
+    } catch (error) {
+      if (!hasCode(error, 'NO_NODE')) throw error
+    }
+    const acl = await aclFor(this.#zk, path, undefined, this.#acl)
+    const create = async () => {
+      await counter.create(path, 0, { ifMissing: true, acl })
+      return counter.get(path)
+    }
+    return inContainers(counter, path, NEVER_ABORTS, create, acl)
+  }
+
+  #warn(losses: readonly LossyRestore[], why: string): void {
+    const [path, epoch] = [this.#path, losses.at(-1)?.epoch]
+    if (epoch === undefined || epoch === this.#warnedFor) return
+    this.#warnedFor = epoch
+    const next = 'Check that its counter is above the highest id in use'
+    internalsOf(this.#zk).warn(`IdAllocator ${path} may give the same ids again: ${why}. ${next}`, { path })
+  }
+}
+
+function lossesSince({ mzxid }: Stat, losses: readonly LossyRestore[]): readonly LossyRestore[] {
+  return lossesBetween(losses, zxidFromBigint(mzxid).epoch)
+}
+
+/** An entry without a time stands for any number of restores. Release 0.11 waited for the store after LOSSES_MAX. */
+function reservesIn(losses: readonly LossyRestore[]): number {
+  const unsafe = losses.filter(({ hasWaited, lacksStored }) => !hasWaited || lacksStored)
+  return unsafe.reduce((sum, { at }) => sum + (at === undefined ? LOSSES_MAX : 1), 0)
+}

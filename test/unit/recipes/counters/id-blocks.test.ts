@@ -1,0 +1,87 @@
+import { expect } from 'chai'
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
+import { type Client, ZooKeeperError } from '../../../../lib/index.js'
+import type { LossyRestore } from '../../../../lib/model/messages/durability.js'
+import { MAX_EPOCH, ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { count } from '../../../../lib/recipes/counters/counter-writer.js'
+import { IdAllocator } from '../../../../lib/recipes/index.js'
+import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
+
+/** Gives the client the reports of a fleet with a store. The check of the member list goes to the root. */
+function withStore(zk: Client, losses: LossyRestore[], stored = async (): Promise<void> => undefined) {
+  const calls = { warnings: [] as string[] }
+  const report = async () => ({ keptIn: 'store', losses, store: { stored: ZERO } })
+  const whole = internalsOf(zk).withoutChroot() as Client
+  const multi = ([check, ...steps]: object[]) =>
+    whole.withCodec(count).multi([{ ...check, path: '/' }, ...steps] as never[])
+  Object.assign(internalsOf(zk), {
+    durability: { report, ofEpoch: report, stored },
+    warn: (message: string) => calls.warnings.push(message),
+    withoutStoreWait: (_: unknown, chroot: string) => (chroot === '' ? { withCodec: () => ({ multi }) } : zk),
+  })
+  return calls
+}
+
+async function chrooted(ensemble: Awaited<ReturnType<typeof openEnsemble>>): Promise<Client> {
+  const zk = await ensemble.client()
+  await zk.create('/app')
+  return zk.chroot('/app')
+}
+
+describe('the blocks of ids', () => {
+  it('A21: give no id of a block that a restore has lost while it waited for the store', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    const failures = [new ZooKeeperError('CONNECTION_LOSS', 'the fleet was restored after a crash')]
+    withStore(zk, [], async () => void (await (failures.length > 0 && Promise.reject(failures.pop()))))
+    expect(await new IdAllocator(zk, '/ids', { block: 10 }).next()).to.equal(11)
+  })
+
+  const restores = [
+    ['a crash of this release', { at: 1, hasWaited: true }, { id: 6, warnings: 0 }],
+    ['a crash of release 0.11', { at: 1 }, { id: 1_000_006, warnings: 0 }],
+    ['an inferred restore, which may hide others', {}, { id: 16_000_006, warnings: 0 }],
+    [
+      'a restore that lacks stored writes',
+      { at: 1, hasWaited: true, lacksStored: true },
+      { id: 1_000_006, warnings: 1 },
+    ],
+  ] as const
+  for (const [name, loss, expected] of restores)
+    it(`A21: rule out a repeat or warn, after ${name}`, async () => {
+      await using ensemble = await openEnsemble(1)
+      const zk = await chrooted(ensemble)
+      await zk.withCodec(count).create('/ids', 5)
+      const { warnings } = withStore(zk, [{ kept: zxid(MAX_EPOCH - 1, 0), epoch: MAX_EPOCH, ...loss }])
+      expect({ id: await new IdAllocator(zk, '/ids').next(), warnings: warnings.length }).to.deep.equal(expected)
+    })
+
+  it('A21: warn of a new counter that may replace one which a damaged backup has lost', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    const { warnings } = withStore(zk, [{ kept: ZERO, epoch: 1, at: 1, lacksStored: true }])
+    await new IdAllocator(zk, '/ids').next()
+    expect(warnings.join()).to.include('a damaged or outdated backup')
+  })
+
+  it('A21: warn once for each loss', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    const loss = { kept: zxid(MAX_EPOCH - 1, 0), epoch: MAX_EPOCH, at: 1, lacksStored: true }
+    const { warnings } = withStore(zk, [loss])
+    const ids = new IdAllocator(zk, '/ids', { block: 1 })
+    for (let block = 0; block < 2; block++) await ids.next()
+    expect(warnings).to.have.length(1)
+  })
+
+  it('A21: warn after a recovery without a store', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    await zk.create('/ids')
+    const { warnings } = withStore(zk, [])
+    const losses = [{ kept: ZERO, epoch: MAX_EPOCH }]
+    internalsOf(zk).durability!.ofEpoch = async () => ({ keptIn: 'disks', epoch: MAX_EPOCH, losses })
+    expect(await new IdAllocator(zk, '/ids').next()).to.equal(1)
+    expect(warnings.join()).to.include('the ensemble was recovered')
+  })
+})
