@@ -4,7 +4,7 @@
  * - Frames count from 0 in each direction. Each direction of each connection has its own key.
  * - So a frame that is replayed, omitted, reordered, changed, reflected or taken from another connection is rejected.
  * - After a rejected frame, all later frames are rejected too.
- * - A seal authenticates. It does not encrypt.
+ * - A seal authenticates. It does not encrypt, and serves only links to release 0.11 on Bun, Deno or Electron.
  */
 import { createHmac, type KeyObject, timingSafeEqual } from 'node:crypto'
 
@@ -14,8 +14,15 @@ export const SEAL_BYTES = 16
 /** Frame number (8 bytes), length (4 bytes). */
 const HEAD_BYTES = 12
 
-/** Seals or verifies the frames of one direction of one connection. */
-export class FrameSeal {
+/** Protects or verifies the frames of one direction of one connection without TLS. Each grows by SEAL_BYTES. */
+export interface FrameProtection {
+  /** The next frame as it is sent. Its parts have `length` bytes in all. */
+  protect(parts: readonly Uint8Array[], length: number): readonly Uint8Array[]
+  /** Undefined if it is not the next frame that the other side has sent. */
+  open(received: Uint8Array): Uint8Array | undefined
+}
+
+export class FrameSeal implements FrameProtection {
   readonly #key: KeyObject
   readonly #head = Buffer.alloc(HEAD_BYTES)
   /** Exact up to 2^53: a million frames a second for 285 years. */
@@ -23,6 +30,10 @@ export class FrameSeal {
 
   constructor(key: KeyObject) {
     this.#key = key
+  }
+
+  protect(parts: readonly Uint8Array[], length: number): readonly Uint8Array[] {
+    return [...parts, this.seal(parts, length)]
   }
 
   /** The seal of the next frame, whose parts have `length` bytes in all. */

@@ -2,16 +2,16 @@
  * Lets an encrypted connection outlive the secret that it was made with. Each side proves all its secrets in a renewal
  * frame: first after the handshake, then whenever they change.
  *
- * - A proof holds for one sender in one TLS session, so it cannot be reflected or relayed.
+ * - A proof holds for one sender in one session, so it cannot be reflected or relayed.
  * - A renewal frame begins with bytes that only this session has. No frame of the owner is taken for one.
  * Layout: tag (16), then a proof (32) for each secret.
  */
-import type { TLSSocket } from 'node:tls'
 import { otherRole, PROOF_BYTES, type Role, type SharedSecret } from './shared-secret.js'
 
-const LABEL = 'EXPORTER-vivarium-renewal'
+export const RENEWAL_LABEL = 'EXPORTER-vivarium-renewal'
 const TAG_BYTES = 16
 const BINDING_BYTES = 32
+export const RENEWAL_BYTES = TAG_BYTES + BINDING_BYTES
 const FRAME_BYTES_MAX = TAG_BYTES + 3 * PROOF_BYTES
 
 export class SecretRenewal {
@@ -20,8 +20,8 @@ export class SecretRenewal {
   readonly #binding: Buffer
   #proofs: readonly Uint8Array[] = []
 
-  constructor(socket: TLSSocket, role: Role) {
-    const exported = socket.exportKeyingMaterial(TAG_BYTES + BINDING_BYTES, LABEL, Buffer.alloc(0))
+  /** @param exported RENEWAL_BYTES of the session's key material */
+  constructor(exported: Buffer, role: Role) {
     this.#role = role
     this.#tag = exported.subarray(0, TAG_BYTES)
     this.#binding = exported.subarray(TAG_BYTES)

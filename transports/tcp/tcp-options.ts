@@ -19,8 +19,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from '../../lib/platform/option-checks.js'
-import { RUNTIME_HAS_PSK } from './psk-tls.js'
-import type { Encryption } from './secret-exchange.js'
+import { type Encryption, RUNTIME_ENCRYPTION } from './secret-exchange.js'
 import { SecretFile } from './secret-file.js'
 import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.js'
 import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.js'
@@ -67,6 +66,7 @@ export interface TcpOptions {
   /**
    * An alternative to `tls`: at least 16 random bytes (`openssl rand -base64 32`). An eavesdropper can try weak ones
    * offline. Text counts as UTF-8. The secret authenticates peers and encrypts their links.
+   * A new ensemble is refused with the name of a file, a placeholder such as `${NAME}`, or repeated characters.
    * A list has one or two secrets, in any order. Two peers link if they have one in common.
    * @example secret: [newSecret, oldSecret]
    */
@@ -78,7 +78,7 @@ export interface TcpOptions {
    */
   readonly secretFile?: string | undefined
   /**
-   * Refuses peers that have the secret and cannot encrypt, such as those on Bun, Deno or Electron.
+   * Refuses peers that have the secret and cannot encrypt: those of release 0.11 on Bun, Deno or Electron.
    * @default false
    */
   readonly requireEncryption?: boolean | undefined
@@ -148,10 +148,8 @@ export function resolveTcpOptions(options: TcpOptions, piped?: Uint8Array): Reso
   const hasSecret = secret !== undefined || secretFile !== undefined
   if (hasSecret && tls !== undefined) errors.push('give tls or secret, not both: tls does all that secret does')
   if (secret !== undefined && secretFile !== undefined) errors.push('give secret or secretFile, not both')
-  if (requireEncryption === true && tls === undefined) {
-    if (!hasSecret) errors.push('requireEncryption needs tls, secret or secretFile')
-    else if (!RUNTIME_HAS_PSK) errors.push('requireEncryption needs tls here: only Node.js encrypts with a secret')
-  }
+  if (requireEncryption === true && tls === undefined && !hasSecret)
+    errors.push('requireEncryption needs tls, secret or secretFile')
   if (isWildcard(host) && advertise === undefined)
     errors.push(`advertise is needed with host ${host}: other peers cannot dial a wildcard`)
   if (isHost(host) && !isLoopback(host) && tls === undefined && !hasSecret && insecure !== true)
@@ -160,6 +158,6 @@ export function resolveTcpOptions(options: TcpOptions, piped?: Uint8Array): Reso
   const file = secretFile === undefined ? undefined : new SecretFile(resolve(secretFile), piped)
   const secrets =
     secret === undefined ? file?.secrets : [secret].flat().map(each => new SharedSecret(Buffer.from(each)))
-  const encryption = requireEncryption ? 'required' : RUNTIME_HAS_PSK ? 'preferred' : 'unavailable'
+  const encryption = { ...RUNTIME_ENCRYPTION, isRequired: requireEncryption === true }
   return { port, host, advertise, tls, secrets, secretFile: file, encryption }
 }

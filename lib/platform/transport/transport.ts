@@ -28,6 +28,8 @@ export interface Transport {
   storeKeys?(): readonly Uint8Array[] | undefined
   /** Those of `storeKeys` whose secrets the operator has listed, if the transport accepts further ones. */
   listedKeys?(): readonly Uint8Array[] | undefined
+  /** @internal Why its secret is easy to guess. No new ensemble begins with such a secret. */
+  readonly whyGuessable?: string | undefined
   /** The address that others can dial, such as `tcp://127.0.0.1:2888`. Valid once the transport listens. */
   readonly address: string
   /** Whether `dial` understands this address. A list of members with any other address is refused at once. */

@@ -363,8 +363,11 @@ export const decoders: readonly Decoder[] = [
   }),
   row({
     name: 'exchange of a secret',
-    samples: () => [new SecretExchange({ role: 'dialler', secrets, encryption: 'preferred' }).opening()!],
-    decode: bytes => new SecretExchange({ role: 'acceptor', secrets, encryption: 'preferred' }).take(bytes),
+    samples: () => [
+      new SecretExchange({ role: 'dialler', secrets, encryption: { methods: 3, isRequired: false } }).opening()!,
+    ],
+    decode: bytes =>
+      new SecretExchange({ role: 'acceptor', secrets, encryption: { methods: 3, isRequired: false } }).take(bytes),
     isTyped: codes('PROTOCOL_ERROR', 'HANDSHAKE_REFUSED'),
   }),
   row({

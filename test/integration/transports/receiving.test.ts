@@ -14,7 +14,7 @@ describe('the bytes of an incomplete frame are reported', () => {
   const transports: Record<string, (name: string) => Transport> = {
     tcp: () => tcp({ port: 0 }),
     'tcp with a secret, which is TLS': () => tcp({ port: 0, secret }),
-    'tcp with a secret and without encryption': () => tcpWithoutPsk({ port: 0, secret }),
+    'tcp with a secret and without TLS': () => tcpWithoutPsk({ port: 0, secret }),
     ipc: name => ipc({ path: join(folder, name) }),
   }
   for (const [name, create] of Object.entries(transports))

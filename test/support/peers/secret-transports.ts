@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import type { Transport } from '../../../lib/index.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import type { TcpOptions } from '../../../transports/tcp/index.js'
+import { METHODS } from '../../../transports/tcp/nonce.js'
 import { parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'
@@ -11,9 +12,13 @@ import { until } from '../until.js'
 
 export const [OLD, NEW, OTHER] = ['the-old-secret-3f9a', 'the-new-secret-77c1', 'another-secret-02be']
 
-/** `tcp()` on Bun or Deno. */
-export function tcpWithoutPsk(options: TcpOptions): Transport {
-  return new TcpTransport({ ...resolveTcpOptions(options), encryption: 'unavailable' })
+/** What a side on Node.js offers by default. */
+export const ON_NODE = { methods: METHODS.tls + METHODS.cipher, isRequired: false }
+
+/** `tcp()` on Bun or Deno. With `methods` 0, that of release 0.11 there. */
+export function tcpWithoutPsk(options: TcpOptions, methods: number = METHODS.cipher): Transport {
+  const resolved = resolveTcpOptions(options)
+  return new TcpTransport({ ...resolved, encryption: { ...resolved.encryption, methods } })
 }
 
 /** Returns the bytes that a proxy forwards. `index` counts the chunks of one direction of one connection. */

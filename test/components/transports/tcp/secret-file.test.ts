@@ -6,13 +6,13 @@ import { expect } from 'chai'
 import type { Logger } from '../../../../lib/index.js'
 import type { Recorder } from '../../../../lib/testing/compliance/transport-bench.js'
 import { tcp } from '../../../../transports/tcp/index.js'
-import type { Encryption } from '../../../../transports/tcp/secret-exchange.js'
+import { METHODS } from '../../../../transports/tcp/nonce.js'
 import { SecretFile } from '../../../../transports/tcp/secret-file.js'
 import { SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { resolveTcpOptions } from '../../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../../transports/tcp/tcp-transport.js'
 import { loggerWith } from '../../../support/peers/loggers.js'
-import { NEW, OLD, OTHER, SecretBench } from '../../../support/peers/secret-transports.js'
+import { NEW, OLD, ON_NODE, OTHER, SecretBench } from '../../../support/peers/secret-transports.js'
 import { testFolder } from '../../../support/temporary-folders.js'
 import { until } from '../../../support/until.js'
 
@@ -152,10 +152,10 @@ describe('a secret file', () => {
     afterEach(() => bench.close())
 
     /** A listening transport with the secret OLD, and a function that makes it read other content at once. */
-    async function member(name: string, encryption: Encryption = 'preferred') {
+    async function member(name: string, methods: number = ON_NODE.methods) {
       const secretFile = join(folder, name)
       writeFileSync(secretFile, OLD)
-      const options = { ...resolveTcpOptions({ port: 0, secretFile }), encryption }
+      const options = { ...resolveTcpOptions({ port: 0, secretFile }), encryption: { ...ON_NODE, methods } }
       const file = options.secretFile!
       let apply = (_: readonly SharedSecret[]) => {}
       file.follow = changed => {
@@ -183,16 +183,17 @@ describe('a secret file', () => {
     }
 
     for (const order of ['0101', '0110', '1001', '1010'])
-      it(`T2: an encrypted one outlives two rotations in the order ${order}`, async () => {
-        const members = [await member('one'), await member('two')]
-        const link = await bench.link(members[0]!.transport, members[1]!.transport)
-        for (const rotation of [[NEW, OLD] as const, [OTHER, NEW] as const])
-          for (const [step, index] of [...order].entries()) {
-            await members[Number(index)]!.read(...(step < 2 ? rotation : [rotation[0]]))
-            await talk(link)
-            await bench.link(members[1]!.transport, members[0]!.transport)
-          }
-      })
+      for (const [method, flag] of Object.entries(METHODS))
+        it(`T2: one with ${method} outlives two rotations in the order ${order}`, async () => {
+          const members = [await member('one', flag), await member('two')]
+          const link = await bench.link(members[0]!.transport, members[1]!.transport)
+          for (const rotation of [[NEW, OLD] as const, [OTHER, NEW] as const])
+            for (const [step, index] of [...order].entries()) {
+              await members[Number(index)]!.read(...(step < 2 ? rotation : [rotation[0]]))
+              await talk(link)
+              await bench.link(members[1]!.transport, members[0]!.transport)
+            }
+        })
 
     for (const side of ['near', 'far'] as const)
       it(`one ends when its ${side} side withdraws the only secret of the other`, async () => {
@@ -208,7 +209,7 @@ describe('a secret file', () => {
       })
 
     it('an unencrypted one ends with its secret, and a new dial works', async () => {
-      const [one, two] = [await member('one', 'unavailable'), await member('two')]
+      const [one, two] = [await member('one', 0), await member('two')]
       const link = await bench.link(one.transport, two.transport)
       for (const { read } of [one, two]) await read(NEW, OLD)
       await talk(link)

@@ -1,4 +1,5 @@
 /** TLS with a pre-shared key between transports with a secret, and the choice of that secret. */
+import { createECDH } from 'node:crypto'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { connect, createServer, type TLSSocket } from 'node:tls'
@@ -9,14 +10,23 @@ import { type TcpOptions, tcp } from '../../../../transports/tcp/index.js'
 import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
 import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { makeAuthority } from '../../../support/certificates.js'
-import { type Forward, NEW, OLD, OTHER, SecretBench, tcpWithoutPsk } from '../../../support/peers/secret-transports.js'
+import {
+  type Forward,
+  NEW,
+  OLD,
+  ON_NODE,
+  OTHER,
+  SecretBench,
+  tcpWithoutPsk,
+} from '../../../support/peers/secret-transports.js'
 import { until } from '../../../support/until.js'
 
 const make = (options: Partial<TcpOptions> = {}) => tcp({ port: 0, secret: OLD, ...options })
-const unencrypted = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options })
+const onBun = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options })
+const unencrypted = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options }, 0)
 const framed = (frame: Uint8Array) => Buffer.concat([frameHeader(frame.length), frame])
 const exchangeOf = (role: Role) =>
-  new SecretExchange({ role, secrets: [new SharedSecret(Buffer.from(OLD))], encryption: 'preferred' })
+  new SecretExchange({ role, secrets: [new SharedSecret(Buffer.from(OLD))], encryption: ON_NODE })
 const nonceOn = async (socket: Socket) => (await once(socket, 'data'))[0].subarray(FRAME_HEADER_BYTES)
 const lastBitFlipped = (chunk: Buffer) => Buffer.concat([chunk.subarray(0, -1), Buffer.of(chunk.at(-1)! ^ 1)])
 
@@ -29,6 +39,10 @@ describe('encryption with a secret', () => {
 
   for (const [who, dialler, acceptor, encrypted] of [
     ['both sides can', make, make, true],
+    ['the dialler needs the cipher to', onBun, make, true],
+    ['the acceptor needs the cipher to', make, onBun, true],
+    ['both sides need the cipher to', onBun, onBun, true],
+    ['the side beside Bun cannot', onBun, unencrypted, false],
     ['the dialler cannot', unencrypted, make, false],
     ['the acceptor cannot', make, unencrypted, false],
   ] as const) {
@@ -65,6 +79,7 @@ describe('encryption with a secret', () => {
   it('can be required by either side, and both sides name the option', async () => {
     const strict = () => make({ requireEncryption: true })
     await bench.link(strict(), await bench.listen(strict()))
+    await bench.link(onBun({ requireEncryption: true }), await bench.listen(strict()))
     for (const error of [
       ...(await bench.refusal(strict(), await bench.listen(unencrypted()))),
       ...(await bench.refusal(unencrypted(), await bench.listen(strict()))),
@@ -97,6 +112,46 @@ describe('encryption with a secret', () => {
       expect(to.frames).to.have.length(1)
       expect(String(to.closings[0])).to.match(/TRANSPORT_FAILED.*bad record mac/)
     })
+
+  describe('without TLS', () => {
+    for (const direction of ['out', 'back'] as const) {
+      it(`T1: is not turned off by cleared flags on the way ${direction}`, async () => {
+        const acceptor = await bench.listen(onBun())
+        await bench.refusal(onBun(), acceptor, (chunk, way, index) =>
+          index === 0 && (way === direction || way === 'back')
+            ? Buffer.concat([chunk.subarray(0, -1), Buffer.of(0)])
+            : chunk,
+        )
+        expect(bench.accepted.get(acceptor)![0]!.frames).to.deep.equal([])
+      })
+
+      it(`refuses a public key that is replaced on the way ${direction}`, async () => {
+        const address = await bench.proxy(await bench.listen(onBun()), (chunk, way, index) => {
+          if (index === 1 && way === direction)
+            chunk.set(createECDH('prime256v1').generateKeys(), FRAME_HEADER_BYTES + 6 + 32)
+          return chunk
+        })
+        expect(String(await bench.failedDial(onBun(), address))).to.match(/another shared secret/)
+      })
+
+      for (const [what, change] of [
+        ['changed', lastBitFlipped],
+        ['repeated', (chunk: Buffer) => Buffer.concat([chunk, chunk])],
+      ] as const)
+        it(`ends the connection at a frame that is ${what} on the way ${direction}`, async () => {
+          let changes = false
+          const { near, far } = await bench.link(onBun(), await bench.listen(onBun()), (chunk, way) =>
+            changes && way === direction ? change(chunk) : chunk,
+          )
+          changes = true
+          const [from, to] = direction === 'out' ? [near, far] : [far, near]
+          from.send(what)
+          await to.hasClosed()
+          expect(to.frames).to.have.length(what === 'repeated' ? 2 : 1)
+          expect(String(to.closings[0])).to.match(/PROTOCOL_ERROR.*not authentic/)
+        })
+    }
+  })
 
   it('takes no plain frame that comes with the nonce for an encrypted one', async () => {
     const acceptor = await bench.listen(make())
