@@ -2,8 +2,7 @@
  * Reads the zoo.cfg keys for client TLS as the option `clientPort.tls`.
  *
  * - `clientPort` stays plaintext, or accepts both with `client.portUnification`.
- * - An unsupported key that would reject clients in ZooKeeper is an error.
- * - If there is a plaintext port, errors become warnings and TLS is off, because release 0.1 runs with such a file.
+ * - An unsupported key that would reject clients in ZooKeeper is an error, also beside a plaintext port.
  * Source: X509Util, NettyServerCnxnFactory.
  */
 import { getCiphers } from 'node:tls'
@@ -13,28 +12,22 @@ import {
   TLS_VERSIONS,
   type TlsSource,
 } from '../../platform/auth/client-tls.js'
-import { readClientAddress } from './cfg-client-address.js'
+import { type Access, readClientAddress } from './cfg-client-address.js'
 import type { CfgServer } from './cfg-members.js'
 import { type CfgValues, given } from './cfg-values.js'
-
-export const NO_TLS = 'there is no TLS for clients'
 
 /** Undefined if no port uses TLS. */
 export function readClientTls(
   values: CfgValues,
   own: CfgServer | undefined,
   hasClientPort: boolean,
+  access: Access,
 ): ClientTlsOptions | undefined {
-  const earlier = values.errors.length
-  const tls = tlsOf(values, own, hasClientPort)
-  if (values.errors.length === earlier) return tls
-  const messages = hasClientPort ? values.warnings : values.errors
-  for (const error of values.errors.splice(earlier)) messages.push(`${NO_TLS}: ${error}`)
-  return undefined
-}
-
-function tlsOf(values: CfgValues, own: CfgServer | undefined, hasClientPort: boolean): ClientTlsOptions | undefined {
-  const address = readClientAddress(values, own, 'secureClientPort')
+  const needsCertificate = (values.text('ssl.clientAuth') ?? 'need').toLowerCase() === 'need'
+  const address = readClientAddress(values, own, 'secureClientPort', {
+    ...access,
+    hasLogin: access.hasLogin || needsCertificate,
+  })
   const portUnification = values.flag('client.portUnification') === true && hasClientPort
   if (address === undefined && !portUnification) return undefined
   // ZooKeeper needs Netty for TLS. On a server, the second key only permits ssl.clientHostnameVerification.

@@ -3,7 +3,7 @@
  * A raw client checks it, and also zkCli and kazoo where they are installed.
  */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
@@ -58,7 +58,7 @@ describe('vivarium serve', function () {
     return { npmShell, port: port! }
   }
 
-  it('serves its plain port beside a key store that it cannot read, and says how to convert that', async () => {
+  it('ends with 1 beside a key store that it cannot read, and says how to convert that', async () => {
     const [plain, secure] = await freePorts(2)
     const store = join(folder, 'keys.jks')
     writeFileSync(store, Buffer.from('feedfeed00000002', 'hex'))
@@ -69,8 +69,30 @@ describe('vivarium serve', function () {
       'ssl.clientAuth=none',
     ]
     const program = serve('zoo.cfg', 'dataDir=:memory:', `clientPort=${plain}`, 'clientPortAddress=127.0.0.1', ...tls)
-    await program.line(/there is no TLS for clients: .*keytool -importkeystore/)
-    await serving(plain!)
+    await program.line(/keytool -importkeystore/)
+    expect((await program.ended).code).to.equal(1)
+  })
+
+  describe("beside ZooKeeper's files", () => {
+    const withFiles = (name: string) => {
+      mkdirSync(join(folder, name, 'version-2'), { recursive: true })
+      writeFileSync(join(folder, name, 'version-2', 'log.1'), '')
+      return join(folder, name)
+    }
+
+    it('ends with 1 before it makes a directory, and names the import', async () => {
+      const dataDir = withFiles('alone')
+      const program = serve('zoo.cfg', `dataDir=${dataDir}`, 'clientPort=0')
+      await program.line(/would serve an empty tree.*vivarium import .* --yes/)
+      expect([(await program.ended).code, readdirSync(dataDir)]).to.deep.equal([1, ['version-2']])
+    })
+
+    it('begins no empty ensemble with a member that has no such files', async () => {
+      const ports = await freePorts(2)
+      const lines = ['initLimit=10', 'syncLimit=5', ...ports.map((port, at) => `server.${at + 1}=127.0.0.1:${port}:1`)]
+      serve('old.cfg', `dataDir=${withFiles('old')}`, 'vivarium.myid=1', ...lines)
+      await serve('new.cfg', `dataDir=${join(folder, 'new')}`, 'vivarium.myid=2', ...lines).line(/not empty: voter 1/)
+    })
   })
 
   for (const [given, expected] of [

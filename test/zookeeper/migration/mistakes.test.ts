@@ -1,6 +1,6 @@
 /** Moves from Apache ZooKeeper that go wrong, and the remedies that the messages name. */
 import { EventEmitter, once } from 'node:events'
-import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect } from 'chai'
 import { serve } from '../../../lib/cli/commands/ops/run-server.js'
@@ -14,7 +14,7 @@ import { connectAsOwner, exits } from './trees.js'
 import { filesOf } from './written-by-apache.js'
 
 const PATH = '/größe-€'
-const EMPTY = /serves an empty tree.* move (.*) away on each.*: vivarium (import .*)/
+const EMPTY = /would serve an empty tree.*: vivarium (import .*)/
 
 describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', function () {
   this.timeout(180_000)
@@ -46,7 +46,9 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
       const logger = { debug() {}, info: write, warn: write, error: write }
       const stop = new AbortController()
       this.log.length = 0
-      const ended = serve(join(this.dataDir, 'zoo.cfg'), { say: write, logger, signal: stop.signal })
+      const ended = serve(join(this.dataDir, 'zoo.cfg'), { say: write, logger, signal: stop.signal }).catch(error =>
+        write(error.message),
+      )
       this.#stop = () => Promise.resolve(stop.abort()).then(() => ended)
     }
 
@@ -90,23 +92,28 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
   })
   afterEach(() => Promise.all(running.splice(0).map(member => member.stop())))
 
-  it('warns of a forgotten import at each start, with a command that works', async () => {
+  it('refuses a forgotten import, with a command that works', async () => {
     const logDir = join(folder, 'logs')
     const member = new Member(7, (await freePorts(1))[0]!, `dataLogDir=${logDir}`)
     mkdirSync(join(logDir, 'version-2'), { recursive: true })
     for (const log of filesOf(member.dataDir, 'log')) renameSync(log, join(logDir, 'version-2', basename(log)))
     member.start()
-    await member.line(EMPTY)
-    await member.stop()
-    member.start()
-    const [, data, command] = await member.line(EMPTY)
-    await member.stop()
-    expect(data).to.equal(join(member.dataDir, 'vivarium'))
-    expect((await exits(64, wordsOf(command!))).stderr).to.include(`${data} may hold the data of a peer`)
-    member.moveDataAway()
+    const [, command] = await member.line(EMPTY)
     expect((await exits(0, wordsOf(command!))).stderr).to.include('the tree has the digest')
     member.start()
     await member.hasImport()
+  })
+
+  it('refuses all members of an ensemble without an import, and lets them join the one that has it', async () => {
+    const ports = await freePorts(6)
+    const servers = [1, 2, 3].map(id => `server.${id}=127.0.0.1:${ports[id + 2]}:1`)
+    const members = [1, 2, 3].map(id => new Member(id, ports[id - 1]!, 'initLimit=10', 'syncLimit=5', ...servers))
+    for (const member of members) member.start()
+    const [, , [, command] = []] = await Promise.all(members.map(member => member.line(EMPTY)))
+    expect(members.filter(({ dataDir }) => existsSync(join(dataDir, 'vivarium')))).to.deep.equal([])
+    await exits(0, wordsOf(command!))
+    for (const member of members) member.start()
+    for (const member of members) await member.hasImport()
   })
 
   it("is refused by Peer.open until ZooKeeper's directory is imported", async () => {

@@ -10,17 +10,16 @@ import { fromEvent, takeUntil } from 'rxjs'
 import { tcp } from '../../../../transports/tcp/index.js'
 import { except } from '../../../client/session/reply-error.js'
 import type { AuditListener } from '../../../host/clients/audit.js'
-import { type PeerOptions, resolvePeerOptions } from '../../../host/options/peer-options.js'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import type { PeerOptions } from '../../../host/options/peer-options.js'
+import { ZooKeeperError } from '../../../model/errors.js'
 import { Peer } from '../../../peer.js'
 import { consoleLogger, type Logger } from '../../../platform/logger.js'
+import type { Transport } from '../../../platform/transport/transport.js'
 import { hostAndPort } from '../../../zookeeper/server/listening.js'
-import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settings.js'
-import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
 import { cfgText, inFile } from '../../zoo-cfg/properties.js'
 import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
 import { raiseHeapGrowth } from './heap-growth.js'
-import { foldersOfZooKeeper, warnOfMissingImport } from './missing-import.js'
+import { requireImport } from './missing-import.js'
 
 interface ServeOptions {
   readonly say: (line: string) => void
@@ -39,33 +38,27 @@ export async function serve(
   const cfg = inFile(file, () => readZooCfg(textIn(file), myidIn, textIn))
   for (const warning of cfg.warnings) logger.warn(`${file}: ${warning}`)
   const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
-  const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, recover, signal }, logger)
-  const folders = await foldersOfZooKeeper(cfg)
+  const transport = transportOf(cfg)
+  const migrating = await requireImport(cfg, transport, { say, signal })
+  if (signal.aborted) return
+  const options = {
+    ...optionsOf(cfg),
+    ...migrating,
+    ...audited,
+    ...(recover && { recover }),
+    transport,
+    logger,
+    signal,
+  }
   // The signal may abort while the peer waits to join.
   const peer = await except('ABORTED', Peer.open(options))
   if (peer === undefined) return
   try {
     raiseHeapGrowth()
     say(described(peer, cfg))
-    warnOfMissingImport(peer, cfg, folders, message => logger.warn(message))
     await ended(peer, signal)
   } finally {
     await peer.close()
-  }
-}
-
-/** Drops TLS if the stores are unusable, so that the plaintext port still serves, as in cfg-tls.ts. */
-async function withUsableTls(options: PeerOptions, logger: Logger): Promise<PeerOptions> {
-  if (typeof options.clientPort !== 'object') return options
-  const { tls, ...plain } = options.clientPort
-  if (tls === undefined || plain.port === undefined) return options
-  const resolved = resolvePeerOptions(options).clientPort!.tls!
-  try {
-    settingsOf(resolved, await contentsOf(resolved))
-    return options
-  } catch (error) {
-    logger.error(`${NO_TLS}: ${reasonIn(error)}`)
-    return { ...options, clientPort: plain }
   }
 }
 
@@ -74,13 +67,13 @@ function myidIn(dataDir: string): string | undefined {
   return existsSync(path) ? textIn(path) : undefined
 }
 
-function optionsOf(cfg: ZooCfg): PeerOptions {
-  const { id, options, dataDir, quorum, secretFile, requireEncryption, insecure } = cfg
-  const security = { ...(secretFile !== undefined && { secretFile }), requireEncryption, insecure }
-  const transport = quorum === undefined ? {} : { transport: tcp({ ...quorum, ...security }) }
+function transportOf({ quorum, secretFile, requireEncryption, insecure }: ZooCfg): Transport | undefined {
+  return quorum && tcp({ ...quorum, secretFile, requireEncryption, insecure })
+}
+
+function optionsOf({ id, options, dataDir }: ZooCfg): PeerOptions {
   return {
     ...options,
-    ...transport,
     ...(id !== undefined && { id }),
     dataDir: dataDir === MEMORY ? MEMORY : dataDirOf(dataDir),
   }

@@ -86,10 +86,8 @@ describe('zoo.cfg: TLS for clients', () => {
       expect(() => read(...SECURE, line)).to.throw(line.split('=')[0])
     })
 
-  it('keeps the plain port, and only that, if TLS cannot be as the file says', () => {
-    const { port, tls, warnings } = read('clientPort=2181', ...SECURE, 'ssl.ocsp=true')
-    expect([port, tls]).to.deep.equal([2181, undefined])
-    expect(warnings.join()).to.include('there is no TLS for clients: ssl.ocsp')
+  it('refuses TLS that cannot be as the file says, also beside a plain port', () => {
+    expect(() => read('clientPort=2181', ...SECURE, 'ssl.ocsp=true')).to.throw('ssl.ocsp')
   })
 
   it('reads a Unix socket alone', () => {
