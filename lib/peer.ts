@@ -17,7 +17,9 @@ import type { StartedClient } from './start/started-client.js'
 
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
- * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
+ * - Nothing set: a member that keeps its data in `./.vivarium`, with the other processes of that folder. In a test and
+ *   with `env: {}`, a lone peer in memory. On a sign of production or replicas, it is refused.
+ * - `VIVARIUM_DATA_DIR`: a lone peer with that directory, or with `:memory:`.
  * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size. `peer.store` can name the store too.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
  * - `VIVARIUM_CONNECT`: a client without a peer, of the fleet of a store or of the given servers.
@@ -32,7 +34,8 @@ import type { StartedClient } from './start/started-client.js'
  *
  * Quotes around a variable's value are dropped, and `~` begins a path in the home directory. A path that has data as it
  * stands stays in use, with a warning. In secrets, `VIVARIUM_ENSEMBLE` and `VIVARIUM_ZONE`, quotes are a part of the
- * value, with a warning. So is an unexpanded `${NAME}` in any value. A name in `NODE_APP_INSTANCE` has no effect.
+ * value, with a warning. So is an unexpanded `${NAME}`, with which no new fleet begins if it is the secret or in the
+ * store's URL. A name in `NODE_APP_INSTANCE` has no effect.
  *
  * @example const zk = await start()
  * @example const zk = await start({ wait: true, stopOnSignal: true })
@@ -132,6 +135,8 @@ async function openForApplication(
     const { isHeldByFormerProcess } = await import('./storage/level/directory/directory-owner.js')
     await awaitDirectory(options, isHeldByFormerProcess, waiting)
   }
+  if (options?.members && options.transport?.whyGuessable)
+    (await import('./start/secret-variables.js')).checkFirstSecret(options)
   const open = () => openPeer(options, opener, waiting)
   if (process.send === undefined) return await open()
   return await (await import('./start/cluster-peer.js')).openInWorker(options, open)

@@ -44,6 +44,7 @@ spec:
             - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: VIVARIUM_HISTORY_PATHS, value: /config }
             - { name: VIVARIUM_SASL_FILE, value: /etc/shop/operator } # opens the client port, for this user alone
+            - { name: VIVARIUM_CLIENT_PORT, value: "2181" } # at the pod's address, so that status reaches all members
             - name: VIVARIUM_SERVER # for the command vivarium in this pod
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
           ports:

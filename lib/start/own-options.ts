@@ -3,18 +3,20 @@
 import { dirname, join } from 'node:path'
 import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
-import type { HealthCause } from '../model/health-causes.js'
 import { defined } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
+import { productionSign, refuseIfAlone } from './alone.js'
 import type { BackendDependencies } from './backend.js'
-import { storeWithoutVolume } from './container/store-volume.js'
+import { refuseStoreOnNoVolume } from './container/store-volume.js'
+import { folderVariables } from './folder/default-folder.js'
 import { historyOf } from './history-variable.js'
 import type { LocalSockets } from './local-sockets.js'
 import { reachableHost } from './own-name.js'
 import { chosenAddress, type MovableAddress, movableAddress } from './own-network.js'
-import { loneOptions, memberOptions } from './peer-variables.js'
+import { LOOPBACK, loneOptions, memberOptions } from './peer-variables.js'
 import type { Instances } from './pm2.js'
-import { MEMORY } from './variables.js'
+import { sampleSecret } from './secret-variables.js'
+import { MEMORY, Variables } from './variables.js'
 
 export interface OwnOptions {
   /** Each call makes a new transport, because `Peer.open` takes one only once. */
@@ -23,8 +25,6 @@ export interface OwnOptions {
   readonly address?: string | undefined
   /** Set if the member has chosen that address itself. `make` uses the current one. */
   readonly movable?: MovableAddress | undefined
-  /** Why other instances may not share the store. */
-  readonly unshared?: HealthCause | undefined
   /** Set for a member under PM2 that has a directory. */
   readonly instances?: Instances | undefined
 }
@@ -35,12 +35,14 @@ export async function ownOptions(
   sockets: LocalSockets,
   isUnderPm2: boolean,
 ): Promise<OwnOptions> {
-  const { variables, peer: given = {}, logger, guarded, signal, openPeer } = dependencies
+  const { variables, env, peer: given = {}, logger, guarded, signal, openPeer } = dependencies
   const historyKept = historyOf(variables, given.historyKept, guarded)
   const common = { ...defined({ ...given, historyKept, service: dependencies.client.service }), logger, signal }
   if (variables.mode === 'lone') {
     const options = loneOptions(variables)
+    refuseIfAlone(variables, env, dependencies.whyAlone)
     variables.throwIfRefused()
+    if (variables.usesFolder) return inDefaultFolder(variables, { ...options, ...common })
     return { make: () => ({ ...options, ...common }) }
   }
   const chosen = await chosenAddress(variables, guarded)
@@ -48,11 +50,17 @@ export async function ownOptions(
   const member = memberOptions(variables, undefined, { address: chosen, host: listened, isUnderPm2 })
   const unreadable = member.tcp.secretFile && whyUnreadable(member.tcp.secretFile)
   if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
-  variables.throwIfRefused()
   const address = parseTcpAddress(member.tcp.advertise ?? '')?.host ?? member.tcp.host!
-  const unshared = storeWithoutVolume(variables, address)
+  const sign = productionSign(variables, env)
+  refuseStoreOnNoVolume(variables, sign, address)
+  variables.throwIfRefused()
   const tcp = (await import('../../transports/tcp/tcp-transport.js')).tcpFactory()
-  const options = { ...member.peer, ...common, ...(!dependencies.bootstrap && { bootstrap: undefined }) }
+  const options = {
+    ...member.peer,
+    ...common,
+    ...(!dependencies.bootstrap && { bootstrap: undefined }),
+    whyNotNew: sampleSecret(member.tcp, sign),
+  }
   // Without seeds, the store knows the instances.
   if (!isUnderPm2 || sockets.instance === undefined || options.join === undefined) {
     const movable = movableAddress(address, variables)
@@ -60,7 +68,7 @@ export async function ownOptions(
       const now = movable ? memberOptions(variables, undefined, { address: movable.current, isUnderPm2 }) : member
       return { ...options, ...defined({ clientPort: now.peer.clientPort }), ...common, transport: tcp(now.tcp) }
     }
-    return { address, movable, unshared, make }
+    return { address, movable, make }
   }
 
   const { host, port } = parseTcpAddress(member.tcp.advertise!)!
@@ -82,8 +90,16 @@ export async function ownOptions(
   }
   return {
     address,
-    unshared,
     make: () => ({ ...options, join: seeds, transport: tcp(member.tcp) }),
     instances: options.dataDir === MEMORY ? undefined : { dataDir, host, firstPort, open },
   }
+}
+
+/** Makes a member of the lone peer. Its other options stay, and so does all that `start` does for a lone peer. */
+async function inDefaultFolder(variables: Variables, { id: _, ...lone }: PeerOptions): Promise<OwnOptions> {
+  const { prepareFolder } = await import('./folder/prepare-folder.js')
+  await prepareFolder(variables)
+  const member = memberOptions(new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK }))
+  const { tcp } = await import('../../transports/tcp/tcp-transport.js')
+  return { address: LOOPBACK, make: () => ({ ...member.peer, ...lone, transport: tcp(member.tcp) }) }
 }

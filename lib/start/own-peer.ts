@@ -23,7 +23,6 @@ import { systemClock } from '../platform/clock.js'
 import { rethrowWithRemedy } from '../platform/stopping/cluster-worker.js'
 import { backOff, onAbort, pause } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
-import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { AddressWatch, lostAddress, STRANDED_MS } from './container/address-watch.js'
 import { LocalSockets } from './local-sockets.js'
@@ -64,7 +63,6 @@ interface OwnPeerDependencies extends BackendDependencies {
   readonly sockets: Machine['sockets']
   readonly pm2: Pm2 | undefined
   readonly instances: Instances | undefined
-  readonly warning: HealthCause | undefined
   readonly address: string | undefined
   readonly movable: OwnOptions['movable']
   openWith(more: StoreOptions, waiting: Waiting): Promise<OpenedPeer>
@@ -80,11 +78,10 @@ export async function openOwnPeer(
   { sockets, options } = systemMachine(dependencies),
 ): Promise<Backend> {
   if (typeof AbortSignal.any !== 'function') throw new ZooKeeperError('BAD_OPTIONS', OLD_SIGNALS)
-  const { variables, env, guarded } = dependencies
+  const { env, guarded } = dependencies
   const pm2 = pm2Of(env)
   const opener = threadChoice(dependencies)
-  const { make, instances, address, movable, unshared } = await options()
-  const warning = aloneByMistake(variables, env, dependencies.whyAlone) ?? unshared
+  const { make, instances, address, movable } = await options()
   const running = await sockets.running()
   const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
@@ -97,9 +94,8 @@ export async function openOwnPeer(
   const client = await openClient(channel, dependencies.client, random)
   const openWith = (more: StoreOptions, waiting: Waiting) =>
     opener(() => ({ ...make(), ...more, logFollowsTree: true }), clock, waiting)
-  const own = { sockets, pm2, instances, warning, address, movable, openWith }
+  const own = { sockets, pm2, instances, address, movable, openWith }
   const backend = new OwnPeer(client, channel, { ...dependencies, ...own })
-  if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
   await backend.open(replacesTheOnly)
   return backend
@@ -226,11 +222,10 @@ class OwnPeer implements Backend {
 
   readonly #opened = (peer: OpenedPeer): void => {
     const { channel, leaseLost, useBusMeter, onEnded, amendHealth } = clientAccess.get(peer)!
-    const { warning, pm2, instances, movable, variables, guarded, signal, ended } = this.#dependencies
+    const { pm2, instances, movable, variables, guarded, signal, ended } = this.#dependencies
     const { clock } = this.#channel
     const [openedAt, inUse] = [clock.now(), new AbortController()]
     const untilEnd = AbortSignal.any([signal, inUse.signal])
-    if (warning !== undefined) amendHealth(health => withCause(health, warning))
     amendHealth(health => internalsOf(this.client).firstLoad?.addTo(health) ?? health)
     this.peer = peer
     this.#listen()

@@ -1,6 +1,13 @@
 /** The fleet's secret, for a member and for a client of its store. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../transports/tcp/shared-secret.js'
 import type { TcpOptions } from '../../transports/tcp/tcp-options.js'
+import type { PeerOptions } from '../host/options/peer-options.js'
+import { ZooKeeperError } from '../model/errors.js'
+import { guessableSecret, isSample } from '../platform/auth/guessable-secret.js'
+import { decodeSecret } from '../platform/secret-files.js'
+import { smallFile } from './files.js'
 import type { Variables } from './variables.js'
 
 /** The transport reads the file itself, again and again, so that the secret can change without a restart. */
@@ -16,4 +23,24 @@ export function secretOf(variables: Variables): Pick<TcpOptions, 'secret' | 'sec
   else if (secret.length > SECRETS_MAX || secret.some(each => Buffer.byteLength(each) < SECRET_BYTES_MIN))
     variables.refuse(`VIVARIUM_SECRET must have one or two lines of at least ${SECRET_BYTES_MIN} bytes`)
   return { secret }
+}
+
+/** Why no new fleet may begin in production with a secret from the manual. Undefined for any other secret. */
+export function sampleSecret({ secret, secretFile }: TcpOptions, sign: string | undefined): string | undefined {
+  if (sign === undefined) return undefined
+  const lines =
+    secretFile === undefined ? [secret].flat() : decodeSecret(smallFile(secretFile) ?? Buffer.of()).split('\n')
+  return lines.some(line => isSample(String(line)))
+    ? `${sign}, and ${guessableSecret('is a sample from the manual')}`
+    : undefined
+}
+
+/**
+ * Refuses a secret that is easy to guess for a member of a fixed list that has no data. fleet/ does so for others.
+ * @throws BAD_OPTIONS
+ */
+export function checkFirstSecret({ dataDir, transport }: PeerOptions): void {
+  if (typeof dataDir !== 'string' || existsSync(join(dataDir, 'identity'))) return
+  const ifRuns = 'If the ensemble runs, change its secret first: docs/operating/security.md#changing-the-secret'
+  throw new ZooKeeperError('BAD_OPTIONS', `Peer.open: ${guessableSecret(transport!.whyGuessable!)}. ${ifRuns}`)
 }

@@ -68,7 +68,7 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
    * @default the console, from the level in `VIVARIUM_LOG_LEVEL`: `info` for a member, and otherwise `warn`
    */
   readonly logger?: Logger | undefined
-  /** The environment variables. @default process.env */
+  /** The environment variables. With `{}`, the data stay in memory. @default process.env */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   /**
    * Further options of `Peer.open`, except for those that the variables decide. No effect with `VIVARIUM_CONNECT`.

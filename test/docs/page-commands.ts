@@ -7,14 +7,12 @@ import { basename, join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
 import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
+import { OF_READER, RunningProgram } from '../support/running-program.js'
 import { textOf } from './page-list.js'
 
 export const CLEAN_EXIT = { code: 0, signal: null }
-/** In a container, a member would take the address of its interface. */
-const env = { VIVARIUM_ADDRESS: '127.0.0.1' }
 
-/** Call it in a `describe`. Its tests share the folder of the programs, in which any commands `secret` have run. */
+/** Call it in a `describe`. Its tests share the folder of the programs. */
 export function followPage(page: string, ports: readonly number[]) {
   // Inside the package, so that 'vivarium' resolves to the package by its own name, as in an application.
   const folder = join(root, 'dist', basename(page, '.md'))
@@ -27,7 +25,7 @@ export function followPage(page: string, ports: readonly number[]) {
   function run(name: string): RunningProgram[] {
     const programs = commands
       .get(name)!
-      .map(line => new RunningProgram('/bin/sh', ['-c', `exec env ${line}`], { cwd: folder, env }))
+      .map(line => new RunningProgram('/bin/sh', ['-c', `exec env ${line}`], { cwd: folder, env: OF_READER }))
     started.push(...programs)
     return programs
   }
@@ -41,7 +39,6 @@ export function followPage(page: string, ports: readonly number[]) {
       if (mark === 'saved') writeFileSync(join(folder, name!), `${block}\n`)
       else commands.set(name!, block!.split('\n'))
     }
-    if (commands.has('secret')) expect(await run('secret')[0]!.ended).to.deep.equal(CLEAN_EXIT)
   })
   afterEach(() => Promise.all(started.splice(0).map(program => program.kill())))
   after(() => rmSync(folder, { recursive: true, force: true }))

@@ -15,22 +15,23 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
 import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
+import { OF_READER, RunningProgram } from '../support/running-program.js'
 import { joined, type Program, programsOf } from './markdown.js'
 import { pages, textOf } from './page-list.js'
 import { exactly, startMembers } from './page-members.js'
 
 const KINDS = ['run', 'file', 'members', 'saved', 'excerpt', 'shape']
-/** On a busy machine, the peer of `start()` would warn of stalls. */
-const env = { VIVARIUM_LOG_LEVEL: 'error' }
+/** On a busy machine, the peer of `start()` would warn of stalls. It keeps its data, as for a reader. */
+const env = { VIVARIUM_LOG_LEVEL: 'error', ...OF_READER }
 
 /** Runs the programs of a page one after another in one process, because importing the package takes longest. */
 async function outputsOf(folder: string, programs: readonly Program[]): Promise<string[][]> {
   const mark = '--- next program'
   const names = programs.map((_, index) => `./run-${index + 1}.mjs`)
   for (const [index, { text }] of programs.entries()) writeFileSync(join(folder, names[index]!), text)
+  const forget = "(await import('node:fs')).rmSync('.vivarium', { recursive: true, force: true })"
   const all = join(folder, 'all.mjs')
-  writeFileSync(all, names.map(name => `await import('${name}')\nconsole.log('${mark}')\n`).join(''))
+  writeFileSync(all, names.map(name => `${forget}\nawait import('${name}')\nconsole.log('${mark}')\n`).join(''))
   const program = new RunningProgram(process.execPath, [all], { cwd: folder, env })
   try {
     expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
@@ -54,6 +55,7 @@ for (const page of pages) {
     before(() => {
       mkdirSync(folder, { recursive: true })
     })
+    afterEach(() => rmSync(join(folder, '.vivarium'), { recursive: true, force: true }))
     after(() => rmSync(folder, { recursive: true, force: true }))
 
     it('says of every program how it is tested, and shows what it prints', () => {

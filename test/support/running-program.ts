@@ -7,6 +7,9 @@ import { createInterface } from 'node:readline'
 
 const LINE_WAIT_MS = 30_000
 
+/** With these variables, `start()` in a program sees neither a test nor the pod in which the tests may run. */
+export const OF_READER = { NODE_ENV: '', KUBERNETES_SERVICE_HOST: '' }
+
 export interface Ended {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null

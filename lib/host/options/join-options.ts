@@ -1,8 +1,20 @@
 /** The options with which a peer finds its ensemble without a list of members. */
 
+import { ZooKeeperError } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
 import { isRecoveryId } from '../../model/members/lineage.js'
-import { abortSignal, type Checks, isRecord, must, shortLine, wholeNumber } from '../../platform/option-checks.js'
+import { guessableSecret, whyGuessable } from '../../platform/auth/guessable-secret.js'
+import {
+  abortSignal,
+  type Checks,
+  isRecord,
+  must,
+  nonEmptyString,
+  shortLine,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 import type { Transport } from '../../platform/transport/transport.js'
+import { strayCharacterIn } from '../../store/store-url.js'
 
 /** Returns seeds, in the form of `join`. `signal` aborts when the result is no longer needed. */
 export type FindSeeds = (signal: AbortSignal) => readonly string[] | Promise<readonly string[]>
@@ -52,6 +64,8 @@ export interface JoinOptions {
   readonly joinTimeoutMs?: number | undefined
   /** Ends the wait for an id: `Peer.open` rejects with ABORTED. It has no effect on an open peer. */
   readonly signal?: AbortSignal | undefined
+  /** @internal From `start()`: why this peer may join or restore a fleet, and must not begin a new one. */
+  readonly whyNotNew?: string | undefined
 }
 
 export interface ResolvedJoin {
@@ -64,6 +78,8 @@ export interface ResolvedJoin {
   readonly signal: AbortSignal | undefined
   /** The options have `id` and `members` too, so `join` only helps to find members that have moved. */
   readonly isListed: boolean
+  /** A mistake that a fleet which exists must live with. The peer is refused if it would begin a new one. */
+  readonly whyNotNew?: string | undefined
 }
 
 /** A DNS name. Without a port, it is looked up as SRV. */
@@ -84,6 +100,7 @@ export const joinChecks: Checks<JoinOptions> = {
   zone: shortLine,
   joinTimeoutMs: wholeNumber({ min: 1, max: 86_400_000 }),
   signal: abortSignal,
+  whyNotNew: nonEmptyString,
   recover: must(
     value => typeof value === 'string' && (value === '' || value === 'backup' || isRecoveryId(value)),
     "the token that health() prints after a lost majority, like 0x20000000c-1a2b3c4d5e6f, or 'backup'",
@@ -97,7 +114,7 @@ function isExpectation(value: unknown): boolean {
 }
 
 type Given = JoinOptions & { readonly transport?: Transport | undefined } & Partial<
-    Record<'id' | 'members' | 'storage' | 'store', unknown>
+    Record<'id' | 'members' | 'storage' | 'store' | 'storeSecret', unknown>
   >
 
 /** Undefined without `join`, `bootstrap` and `store`. Validation errors are added to `errors`. */
@@ -127,7 +144,20 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
     errors.push('join is missing: the initial voters need it to find each other')
   const find = typeof join === 'function' || join === undefined ? join : () => seeds
   const expect = bootstrap === 'single' ? 1 : bootstrap?.expect
-  return { find, expect, zone, recover, timeoutMs: joinTimeoutMs, signal, isListed }
+  return { find, expect, zone, recover, timeoutMs: joinTimeoutMs, signal, isListed, whyNotNew: whyNotNew(options) }
+}
+
+function whyNotNew({ whyNotNew, transport, store, storeSecret }: Given): string | undefined {
+  const ofStore = [storeSecret].flat().map(each => (typeof each === 'string' || isBytes(each)) && whyGuessable(each))
+  const [ofLinks, ofBackups] = [transport?.whyGuessable, ofStore.find(Boolean)]
+  if (ofLinks) return guessableSecret(ofLinks)
+  if (ofBackups) return `storeSecret ${ofBackups}, so others can guess it. Make one with "openssl rand -base64 32"`
+  return whyNotNew ?? (typeof store === 'string' ? strayCharacterIn(store) : undefined)
+}
+
+/** @throws BAD_OPTIONS if the options have a mistake with which no new fleet may begin */
+export function checkNewFleet({ whyNotNew }: Pick<ResolvedJoin, 'whyNotNew'>): void {
+  if (whyNotNew !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `no new fleet begins: ${whyNotNew}`)
 }
 
 export function validateSeeds(seeds: unknown, transport: Pick<Transport, 'understands'>): string | undefined {

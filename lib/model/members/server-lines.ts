@@ -153,10 +153,14 @@ export function isWildcard(host: string): boolean {
   return /^[[\]0.:]+$/.test(host)
 }
 
-/** The `host:port` that a client dials. Undefined if the member states none. */
+const LOOPBACK = /^(?:localhost$|127\.|\[::1\])/
+
+/** The `host:port` that a client dials. Undefined if the member states none, or one for its own machine only. */
 export function clientAddressOf(member: Omit<Member, 'id'>, isSecure: boolean): string | undefined {
   const bound = hostAndPortOf(isSecure ? member.secureClientAddress : member.clientAddress)
-  const host = bound && (isWildcard(bound.host) ? hostAndPortOf(member.address)?.host : bound.host)
+  const ofPeer = hostAndPortOf(member.address)?.host
+  const host = bound && (isWildcard(bound.host) ? ofPeer : bound.host)
+  if (LOOPBACK.test(host ?? '') && !LOOPBACK.test(ofPeer ?? 'localhost')) return undefined
   return host === undefined || isWildcard(host) ? undefined : `${host}:${bound!.port}`
 }
 

@@ -1,36 +1,41 @@
-/** Finds a store in the container's own file system. Each replica would begin a fleet there, and hold every lock. */
+/** Refuses a store in the container's own file system. Each replica would begin a fleet there, and hold every lock. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { outerAddresses } from '../../../transports/tcp/own-networks.js'
 import { isLoopback } from '../../../transports/tcp/tcp-address.js'
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import { attempt } from '../files.js'
 import { isInContainer } from '../peer-variables.js'
 import type { Variables } from '../variables.js'
 
-const NEXT = 'Mount one named volume there in all containers. If this one is meant to be alone, set VIVARIUM_ALONE=1'
+const NEXT = 'Mount one named volume there in all containers. If this one is the only container, set VIVARIUM_ALONE=1'
 
 export interface Container {
   isInContainer(): boolean
-  outerAddresses(): readonly string[]
   /** The text of /proc/self/mountinfo. */
   mounts(): string
 }
 
-const system: Container = { isInContainer, outerAddresses, mounts: () => readFileSync('/proc/self/mountinfo', 'utf8') }
+const system: Container = { isInContainer, mounts: () => readFileSync('/proc/self/mountinfo', 'utf8') }
 
-/** Any mount counts as a volume: a container cannot see whether others share it. */
-export function storeWithoutVolume(variables: Variables, address: string, container = system): HealthCause | undefined {
+/**
+ * Any mount counts as a volume: a container cannot see whether others share it.
+ * @param sign of production. Without one, a loopback address says that no other container is expected.
+ */
+export function refuseStoreOnNoVolume(
+  variables: Variables,
+  sign: string | undefined,
+  address: string,
+  container = system,
+): void {
   const { store } = variables
   const directory = typeof store === 'string' ? attempt(() => fileURLToPath(store)) : undefined
-  if (directory === undefined || !container.isInContainer()) return undefined
-  if (variables.isOn('VIVARIUM_ALONE') || variables.text('NODE_ENV')?.toLowerCase() === 'test') return undefined
-  // Loopback says that no other container is expected, unless this one has no other address to choose.
-  if (isLoopback(address) && attempt(container.outerAddresses)?.length !== 0) return undefined
-  if (attempt(() => mountOf(directory, container.mounts())) !== '/') return undefined
-  const message = `the store ${directory} is on no volume, so no other container shares it, and it ends with this one`
-  return { ...warningCause('alone', message), next: NEXT }
+  if (directory === undefined || variables.isTemporary || variables.isOn('VIVARIUM_ALONE')) return
+  if ((sign === undefined && isLoopback(address)) || !container.isInContainer()) return
+  if (attempt(() => mountOf(directory, container.mounts())) !== '/') return
+  variables.refuse(
+    `${sign ?? `this member has the address ${address}`}, and the store ${directory} is on no volume. ` +
+      `No other container shares it, and it ends with this one. ${NEXT}`,
+  )
 }
 
 /** The directory may not exist yet. */

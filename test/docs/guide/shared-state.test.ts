@@ -50,7 +50,7 @@ describe('docs/guide/shared-state.md', function () {
 
   it('sells each seat once, through a kill and a rollout', async () => {
     const store = pathToFileURL(temporaryFolder()).href
-    const env = { VIVARIUM_STORE: store, VIVARIUM_SECRET: 'x'.repeat(32), VIVARIUM_ADDRESS: '127.0.0.1' }
+    const env = { VIVARIUM_STORE: store, VIVARIUM_SECRET: 'the secret of this test', VIVARIUM_ADDRESS: '127.0.0.1' }
     const ports = await freePorts(6)
     const begin = (at: number) => {
       started[at] = new RunningProgram(process.execPath, ['4.mjs', `${ports[at]}`], { cwd, env, lineWaitMs: 90_000 })

@@ -133,40 +133,43 @@ describe('a Nest application', () => {
   })
 
   describe('whose ConfigModule has a validator', () => {
-    const [cwd, env] = [process.cwd(), { ...process.env }]
+    const [cwd, env, ofRunner] = [process.cwd(), { ...process.env }, { describe }]
     let folder: string
     beforeEach(() => {
       folder = testFolder()
       process.chdir(folder)
       mkdirSync('config')
-      for (const name of ['NODE_ENV', 'VIVARIUM_ALONE']) delete process.env[name]
+      for (const name of ['NODE_ENV', 'VIVARIUM_ALONE', 'KUBERNETES_SERVICE_HOST']) delete process.env[name]
+      // `start()` refuses no test.
+      Object.assign(globalThis, { describe: undefined })
     })
     afterEach(() => {
       process.chdir(cwd)
       for (const name of ['SHOP_NAME', 'SHOP_PORT']) delete process.env[name]
       Object.assign(process.env, env)
+      Object.assign(globalThis, ofRunner)
     })
 
-    /** Resolves with the warnings and the health causes that name the validator. */
+    /** Resolves with the warning and the refusal that name the validator. */
     async function messages(envFilePath: string, files: Record<string, string>): Promise<string[]> {
       for (const [name, text] of Object.entries(files)) writeFileSync(name, text)
       const validate = ({ SHOP_NAME, SHOP_PORT }: Record<string, unknown>) => ({ SHOP_NAME, SHOP_PORT })
       class App {}
       Module({ imports: [ConfigModule.forRoot({ envFilePath, validate }), VivariumModule.forRoot()] })(App)
       const logger = new RecordedLog()
-      const app = await NestFactory.createApplicationContext(App, { logger, abortOnError: false })
-      const { causes } = app.get<StartedClient>(Client).health()
-      await app.close()
-      const said = [logger.lines[0] ?? '', ...causes.map(({ code, message }) => `${code}: ${message}`)]
-      return said.filter(line => line.includes('validator'))
+      const refusal = await NestFactory.createApplicationContext(App, { logger, abortOnError: false }).then(
+        app => app.close().then(() => ''),
+        error => error.message,
+      )
+      return [logger.lines[0] ?? '', refusal].filter(line => line.includes('validator'))
     }
 
     for (const file of ['.env', '.env.production', 'config/shop.env'])
       it(`says which variables of ${file} that has dropped`, async () => {
         const text = 'SHOP_NAME=corner\nexport VIVARIUM_JOIN="127.0.0.1:1"\nVIVARIUM_SECRET=hidden\n'
-        const [warning, cause] = await messages(file, { [file]: text })
+        const [warning, refusal] = await messages(file, { [file]: text })
         expect(warning).to.include(`dropped VIVARIUM_JOIN, VIVARIUM_SECRET of ${file}.`).and.not.include('hidden')
-        expect(cause).to.match(/^alone: the validator of ConfigModule/)
+        expect(refusal).to.match(/^BAD_OPTIONS: start: the validator of ConfigModule/)
       })
 
     it('ignores an example, and the file of another stage', async () => {

@@ -67,7 +67,7 @@ describe('a peer in its own thread', function () {
         id: 2,
         dataDir: ':memory:',
         members,
-        transport: tcp({ port: ports[1]!, secret: 's'.repeat(32) }),
+        transport: tcp({ port: ports[1]!, secret: 'the secret of this test' }),
       })
       await peer.serving()
       zk = await peer.client(longTimeouts)

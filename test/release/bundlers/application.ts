@@ -98,7 +98,12 @@ async function startMember(): Promise<void> {
   await once(probe, 'listening')
   const VIVARIUM_JOIN = `127.0.0.1:${(probe.address() as AddressInfo).port}`
   await once(probe.close(), 'close')
-  const env = { VIVARIUM_JOIN, VIVARIUM_VOTERS: '1', VIVARIUM_SECRET: 'x'.repeat(16), VIVARIUM_DATA_DIR: ':memory:' }
+  const env = {
+    VIVARIUM_JOIN,
+    VIVARIUM_VOTERS: '1',
+    VIVARIUM_SECRET: 'a secret of a test',
+    VIVARIUM_DATA_DIR: ':memory:',
+  }
   const reasons: unknown[] = []
   const warn = (_: string, { why }: LogFields = {}) => void reasons.push(why)
   const zk = await start({ env, wait: true, logger: { debug() {}, info() {}, warn, error() {} } })

@@ -95,27 +95,16 @@ describe('start', () => {
     expect(count()).to.deep.equal(before)
   })
 
-  it('warns of a misspelt variable, and of being alone in production unless a directory is named', async () => {
-    const warningsOf = async (variables: Record<string, string>) => {
-      const logger = new Heard()
-      await (await start({ env: variables, logger })).close()
-      return logger.lines.filter(line => line.startsWith('warn') && line.includes('VIVARIUM_'))
-    }
-    expect(await warningsOf({})).to.deep.equal([])
-    expect(await warningsOf({ NODE_ENV: 'production', VIVARIUM_DATA_DIR: ':memory:' })).to.deep.equal([])
-    const [misspelt, alone] = await warningsOf({ NODE_ENV: 'production', VIVARIUM_CONECT: 'hidden' })
+  it('warns of a misspelt variable', async () => {
+    const logger = new Heard()
+    await (await start({ env: { VIVARIUM_CONECT: 'hidden' }, logger })).close()
+    const [misspelt] = logger.lines.filter(line => line.startsWith('warn'))
     expect(misspelt).to.include('VIVARIUM_CONECT is unknown').and.include('VIVARIUM_CONNECT?').and.not.include('hidden')
-    expect(alone).to.include('This process is alone')
-    expect((await warningsOf({ VIVARIUM_SERVER: '127.0.0.1:2181' })).join()).to.include('set VIVARIUM_CONNECT')
   })
 
-  it('says in health and metrics, also of its peer, that it is alone by mistake', async () => {
-    await using zk = await start({ env: { KUBERNETES_SERVICE_HOST: '127.0.0.1' }, logger: new Heard() })
-    for (const source of [zk, zk.peer!]) {
-      const { ok, causes } = source.health()
-      expect([ok, causes.map(({ code }) => code)]).to.deep.equal([true, ['alone']])
-      expect(await source.metrics({ format: 'prometheus' })).to.include('vivarium_health_cause{cause="alone"} 1')
-    }
+  it('stays in memory under a test runner, also in a pod', async () => {
+    await using zk = await start({ env: { KUBERNETES_SERVICE_HOST: '127.0.0.1' } })
+    expect([zk.health().causes, zk.peer!.status.members[0]!.address.startsWith('tcp:')]).to.deep.equal([[], false])
   })
 
   it('refuses wrong options, and leaves a running client as it is', async () => {

@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { connectionFlags, connectionOf, variableOf } from '../../../lib/cli/server-flags.js'
-import { aloneByMistake } from '../../../lib/start/alone.js'
+import { refuseIfAlone } from '../../../lib/start/alone.js'
 import { reachableHost } from '../../../lib/start/own-name.js'
 import { loneOptions, memberOptions } from '../../../lib/start/peer-variables.js'
 import { remoteOptions } from '../../../lib/start/remote-ensemble.js'
@@ -89,7 +89,6 @@ describe('the variables of start', () => {
       VIVARIUM_SECRET: ['"HIDDEN"', ...placeholders],
       VIVARIUM_SASL: ["'ada:HIDDEN'", ...placeholders.map(each => `ada:${each}`)],
       VIVARIUM_ENSEMBLE: ['"HIDDEN"', ...placeholders],
-      VIVARIUM_DATA_DIR: ['"/HIDDEN', '/HIDDEN # a', '~HIDDEN/a', 'memory', ...placeholders.map(each => `${each}/a`)],
     }
     for (const [name, all] of Object.entries(values))
       for (const value of all) {
@@ -97,6 +96,14 @@ describe('the variables of start', () => {
         expect(variables.text(name as keyof typeof values)).to.equal(value)
         expect(variables.warnings.join(), value).to.include(name).and.not.include('HIDDEN')
       }
+    for (const VIVARIUM_DATA_DIR of [
+      '"/HIDDEN',
+      '/HIDDEN # a',
+      '/a;',
+      'memory',
+      ...placeholders.map(each => `${each}/a`),
+    ])
+      expect(() => new Variables({ VIVARIUM_DATA_DIR }).throwIfRefused()).to.throw('does not look like a path')
     expect(new Variables({ VIVARIUM_SASL: 'ada:pa$SWORD%A%', npm_config_x: '$A' }).warnings).to.deep.equal([])
   })
 
@@ -105,13 +112,41 @@ describe('the variables of start', () => {
       expect(member({ NODE_APP_INSTANCE })).to.deep.equal(member({}))
   })
 
+  it("open the operator's port on loopback, unless one names the port or the interface", () => {
+    const hostOf = (env: Env) =>
+      (
+        member({ VIVARIUM_ADDRESS: '192.0.2.1', VIVARIUM_SASL: 'ada:secret', ...env }).peer.clientPort as {
+          host: string
+        }
+      ).host
+    expect([{}, { VIVARIUM_CLIENT_PORT: '2181' }, { VIVARIUM_LISTEN: '::' }].map(hostOf)).to.deep.equal([
+      '127.0.0.1',
+      '192.0.2.1',
+      '::',
+    ])
+  })
+
+  it("refuse a placeholder as the operator's password", () => {
+    const variables = new Variables({ ...MEMBER, VIVARIUM_SASL: 'ada:$PASSWORD' })
+    memberOptions(variables, () => ['192.0.2.1'])
+    expect(() => variables.throwIfRefused()).to.throw('the password in VIVARIUM_SASL is a placeholder')
+  })
+
   it('tell a member never to bootstrap', () => {
     expect(member({ VIVARIUM_BOOTSTRAP: '0' }).peer).to.not.have.property('bootstrap')
     expect(member({ VIVARIUM_BOOTSTRAP: '1' }).peer.bootstrap).to.deep.equal({ expect: 3 })
   })
 
-  it('show that a process is alone by mistake, unless one says that it is meant', () => {
-    const codeOf = (env: Env) => aloneByMistake(new Variables(env), env)?.code
+  it('refuse a process that is alone by mistake, and name the lines that allow it', () => {
+    const refusalOf = (env: Env): string | undefined => {
+      const variables = new Variables(env)
+      refuseIfAlone(variables, env)
+      try {
+        return void variables.throwIfRefused()
+      } catch (error) {
+        return (error as Error).message
+      }
+    }
     const mistakes: Env[] = [
       { NODE_ENV: '"production"' },
       { KUBERNETES_SERVICE_HOST: '127.0.0.1', VIVARIUM_DATA_DIR: '/data' },
@@ -123,19 +158,21 @@ describe('the variables of start', () => {
         name => ({ [name]: 'a:1' }),
       ),
     ]
-    for (const env of mistakes)
-      expect([codeOf(env), codeOf({ ...env, VIVARIUM_ALONE: '1' })], JSON.stringify(env)).to.deep.equal([
-        'alone',
-        undefined,
-      ])
+    for (const env of mistakes) {
+      const lines = /only instance, set (.*)/.exec(refusalOf(env)!)![1]!.split(' and ')
+      const added = Object.fromEntries(lines.map(line => line.split('=')))
+      expect({ ...env, ...added }).to.include.keys('VIVARIUM_DATA_DIR', 'VIVARIUM_ALONE')
+      expect(refusalOf({ ...env, ...added }), JSON.stringify(env)).to.equal(undefined)
+    }
+    expect(refusalOf({ NODE_ENV: 'production', VIVARIUM_ALONE: '1' })).to.match(/set VIVARIUM_DATA_DIR=\S+$/)
     const sound: Env[] = [
       {},
-      { ...MEMBER, NODE_ENV: 'production' },
-      { NODE_ENV: 'test', KUBERNETES_SERVICE_HOST: '127.0.0.1' },
+      { NODE_ENV: 'production', VIVARIUM_DATA_DIR: '/data' },
+      { VIVARIUM_VERSION: '1' },
       { NODE_APP_INSTANCE: '0', pm_id: '0', instances: '1' },
       { VIVARIUM_LOGLEVEL: 'info' },
     ]
-    expect(sound.filter(codeOf)).to.deep.equal([])
+    expect(sound.filter(refusalOf)).to.deep.equal([])
   })
 
   it('let a member listen everywhere if its name is loopback only on its own machine', async () => {

@@ -15,7 +15,7 @@ export const dev = command({
     'data-dir': { value: 'DIRECTORY', kind: 'file', help: 'keeps the data there for the next start (in memory)' },
     ...jsonFlag,
   },
-  examples: ['vivarium dev', 'vivarium dev 5 --data-dir .vivarium', 'vivarium dev 1 --port 0 --json'],
+  examples: ['vivarium dev', 'vivarium dev 5 --data-dir data', 'vivarium dev 1 --port 0 --json'],
   hints: { PORT_IN_USE: '--port chooses other ports, and --port 0 free ones' },
   async run({ operands: [count = '3'], flags: { port = 2181, host = '127.0.0.1', 'data-dir': dataDir }, out, signal }) {
     const size = Number(count)

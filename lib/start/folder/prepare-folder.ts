@@ -1,0 +1,58 @@
+/** Makes the folder of default-folder.ts ready for a member. */
+import { randomBytes, randomUUID } from 'node:crypto'
+import { accessSync, constants, existsSync } from 'node:fs'
+import { link, mkdir } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { ZooKeeperError } from '../../model/errors.js'
+import { removeFile, syncDirectory, writeDurably } from '../../storage/level/directory/durable-file.js'
+import { FileProcesses, PROCESSES } from '../../store/file/file-processes.js'
+import { namesIn } from '../files.js'
+import type { Variables } from '../variables.js'
+import { FOLDER, SECRET, STORE, storeOf } from './default-folder.js'
+
+const ELSEWHERE =
+  'Set VIVARIUM_DATA_DIR to a directory that this user can write, or VIVARIUM_DATA_DIR=:memory: to keep no data'
+
+/**
+ * Creates what the folder lacks. Processes that do so at the same time get the same secret.
+ * @throws BAD_OPTIONS if it cannot be written, or has lost its secret
+ */
+export async function prepareFolder(variables: Variables): Promise<void> {
+  const folder = resolve(FOLDER)
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 })
+    accessSync(folder, constants.R_OK | constants.W_OK)
+    await createOnce(join(folder, '.gitignore'), '*\n')
+    // The listing comes first: another process writes the secret before its store.
+    const hasStore = namesIn(folder).some(name => name.startsWith(STORE))
+    if (!hasStore) await createOnce(join(folder, SECRET), `${randomBytes(32).toString('hex')}\n`)
+    await new FileProcesses(join(storeOf(variables), PROCESSES)).endCopies()
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException
+    const ifCopied = existsSync(folder) ? `. If a build has copied it, add the line ${FOLDER} to .dockerignore` : ''
+    throw new ZooKeeperError('BAD_OPTIONS', `start: ${folder} cannot be written (${code}). ${ELSEWHERE}${ifCopied}`, {
+      cause,
+    })
+  }
+  if (existsSync(join(folder, SECRET))) return
+  throw new ZooKeeperError(
+    'BAD_OPTIONS',
+    `start: ${folder} has a store, and lacks the file ${SECRET} that opens it. Put that file back. ` +
+      'To begin empty, stop the processes that use the folder, and then delete it',
+  )
+}
+
+/** The file appears whole or not at all. */
+async function createOnce(file: string, text: string): Promise<void> {
+  if (existsSync(file)) return
+  const draft = `${file}.${randomUUID()}`
+  await writeDurably(draft, Buffer.from(text))
+  try {
+    await link(draft, file)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+  } finally {
+    await removeFile(draft)
+  }
+  await Promise.all([dirname(file), dirname(dirname(file))].map(syncDirectory))
+}

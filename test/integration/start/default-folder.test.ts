@@ -1,0 +1,105 @@
+/** `start()` without variables, in real processes that are no tests. Needs a build. */
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { builtFile, root } from '../../support/built.js'
+import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
+
+/** Counts once. With the argument "stay" it runs on. */
+const PROGRAM = `
+import { sharedValue, start } from 'vivarium'
+const zk = await start(JSON.parse(process.env.OPTIONS ?? '{}'))
+const count = await sharedValue(zk, '/count', { initial: 0 })
+console.log('count: ' + (await count.update(n => n + 1)))
+if (process.argv[2] !== 'stay') await zk.close()
+`
+
+describe('start() without variables', function () {
+  this.timeout(60_000)
+  const programs: RunningProgram[] = []
+  const project = testFolder()
+  let cwd: string
+  before(() => {
+    builtFile('lib', 'index.js')
+    mkdirSync(join(project, 'node_modules'))
+    symlinkSync(root, join(project, 'node_modules/vivarium'))
+    writeFileSync(join(project, 'count.mjs'), PROGRAM)
+  })
+  beforeEach(() => {
+    cwd = testFolder("Ada's app, $HOME; ")
+  })
+  afterEach(() => Promise.all(programs.splice(0).map(program => program.kill())))
+
+  function node(args: readonly string[], env: NodeJS.ProcessEnv = {}): RunningProgram {
+    programs.push(new RunningProgram(process.execPath, args, { cwd, spawnOptions: { env } }))
+    return programs.at(-1)!
+  }
+  const stay = () => node([join(project, 'count.mjs'), 'stay'])
+  const countOf = async (program: RunningProgram) => Number((await program.line(/^count: (\d+)/))[1])
+  async function outputOf(program: RunningProgram): Promise<string> {
+    await program.ended
+    return program.lines.join('\n')
+  }
+  const once = (env?: NodeJS.ProcessEnv, ...flags: string[]) =>
+    outputOf(node([...flags, join(project, 'count.mjs')], env))
+  const command = (...words: string[]) => outputOf(node([builtFile('lib', 'cli', 'main.js'), ...words]))
+
+  it('shares its data between processes that start together and the command, and keeps them through a kill', async () => {
+    const both = [stay(), stay()]
+    expect(await Promise.all(both.map(countOf))).to.have.members([1, 2])
+    expect(await command('get', '/count')).to.equal('2')
+    const addresses = (await command('get', '/zookeeper/config')).match(/(?<==)[\d.]+(?=:)/g)
+    expect(addresses).to.deep.equal(['127.0.0.1', '127.0.0.1'])
+    await Promise.all(both.map(program => program.kill()))
+    expect(await once()).to.include('count: 3')
+    expect(await once({ OPTIONS: '{"bootstrap":false}' })).to.equal('count: 4')
+    expect(await once({ VIVARIUM_ENSEMBLE: 'other' })).to.equal('count: 1')
+    expect(readFileSync(join(cwd, '.vivarium/.gitignore'), 'utf8')).to.equal('*\n')
+    expect(statSync(join(cwd, '.vivarium/secret')).mode & 0o077).to.equal(0)
+  })
+
+  it('goes on from a copy that was made while a process ran', async () => {
+    const original = stay()
+    await countOf(original)
+    original.signal('SIGSTOP')
+    const copy = testFolder()
+    cpSync(cwd, copy, { recursive: true })
+    await original.kill()
+    cwd = copy
+    expect(await once()).to.include('count: 2')
+  })
+
+  it('makes no new secret for a store that has lost its own', async () => {
+    await once()
+    rmSync(join(cwd, '.vivarium/secret'))
+    expect(await once()).to.match(/BAD_OPTIONS.*lacks the file secret/)
+  })
+
+  it('stays in memory in tests and builds, also in a pod', async () => {
+    const pod = { KUBERNETES_SERVICE_HOST: '127.0.0.1', NODE_ENV: 'production' }
+    const outputs = await Promise.all([
+      once({ VIVARIUM_DATA_DIR: ':memory:' }),
+      once({ ...pod, OPTIONS: '{"env":{}}' }),
+      once({ ...pod, NODE_ENV: 'test' }),
+      once({ NODE_ENV: 'test', OPTIONS: '{"env":{"VIVARIUM_LOG_LEVEL":"error"}}' }),
+      once({ ...pod, NODE_TEST_CONTEXT: 'child' }),
+      once({ ...pod, VITEST: 'true' }),
+      once({ ...pod, NEXT_PHASE: 'phase-production-build' }),
+      once(pod, '--import=data:text/javascript,globalThis.describe=()=>{}'),
+    ])
+    expect([new Set(outputs), readdirSync(cwd)]).to.deep.equal([new Set(['count: 1']), []])
+  })
+
+  it('is refused in production before it makes the folder, until it has a directory and is meant to be alone', async () => {
+    const env = { NODE_ENV: 'production', FLY_ALLOC_ID: 'a' }
+    expect(await once(env)).to.match(/BAD_OPTIONS.*NODE_ENV is production.*VIVARIUM_STORE=.*VIVARIUM_ALONE=1/)
+    expect(readdirSync(cwd)).to.deep.equal([])
+    expect(await once({ ...env, VIVARIUM_DATA_DIR: 'data', VIVARIUM_ALONE: '1' })).to.include('count: 1')
+  })
+
+  it('is refused if the folder cannot be made', async () => {
+    writeFileSync(join(cwd, '.vivarium'), '')
+    expect(await once()).to.match(/BAD_OPTIONS.*\.vivarium cannot be written.*VIVARIUM_DATA_DIR=:memory:/)
+  })
+})
