@@ -46,7 +46,7 @@ groups:
 
       # Each side grants the same locks.
       - alert: VivariumSplit
-        expr: vivarium_health_cause{cause=~"alone|two-ensembles"} == 1
+        expr: vivarium_health_cause{cause="two-ensembles"} == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.cause }}: a lock can have two holders."
@@ -76,7 +76,7 @@ groups:
         expr: |
           vivarium_health_cause{
             cause!~"setting-refused|peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
-            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
+            cause!~"single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
           } == 1
         for: 3m
         labels: { severity: warning }

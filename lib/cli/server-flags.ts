@@ -4,6 +4,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import { wholeNumber } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
 import { isMisread, MISREAD } from '../platform/text-file.js'
+import { withDefaultFolder } from '../start/folder/default-folder.js'
 import { clientOptions } from '../start/remote-ensemble.js'
 import { secretOf } from '../start/secret-variables.js'
 import { type VariableName, Variables } from '../start/variables.js'
@@ -111,7 +112,7 @@ export async function chooseConnection(
 /** The store of the service with these variables, whether it is a member or a client. */
 export function storeIn(env: NodeJS.ProcessEnv): string | undefined {
   const named = namedServer({}, env)
-  return named !== undefined && isStoreUrl(named) ? named : new Variables(env).text('VIVARIUM_STORE')
+  return named !== undefined && isStoreUrl(named) ? named : new Variables(withDefaultFolder(env)).text('VIVARIUM_STORE')
 }
 
 /** With VIVARIUM_CONNECT, the command reaches the ensemble that `start()` uses in the same environment. */
@@ -127,7 +128,7 @@ export class FlagsAndVariables extends Variables {
   readonly #flags: ReadonlyMap<string, unknown>
 
   constructor(flags: object, env: NodeJS.ProcessEnv) {
-    super(env)
+    super('server' in flags || 'store' in flags ? env : withDefaultFolder(env))
     this.#flags = new Map(Object.entries(flags).map(([name, value]) => [variableOf(name), value]))
   }
 

@@ -79,8 +79,6 @@ const nextSteps = {
   'memory-low': 'Delete znodes, or give the instances more memory',
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
-  alone:
-    'Set VIVARIUM_STORE, VIVARIUM_JOIN or VIVARIUM_CONNECT. If this process is meant to be alone, set VIVARIUM_ALONE=1',
   'not-loaded': 'Wait for this instance to join. If it has joined, correct the values that it refuses',
   'beside-service': 'That is right for a script. Give a second instance of a service its own directory and port',
   'bus-unreachable': 'If that instance runs, set VIVARIUM_BUS_PORT on all instances, and let the firewall pass it',

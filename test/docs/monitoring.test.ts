@@ -200,7 +200,7 @@ describe('promtool', function () {
       test({ 'vivarium_queue_dead_items{instance="a"}': '1x60', 'vivarium_queue_dead_items{instance="b"}': '1x60' }, [
         'VivariumDeadLetters',
       ]),
-      test(cause('alone'), ['VivariumSplit']),
+      test(cause('two-ensembles'), ['VivariumSplit']),
       test(cause('repeated-elections'), ['VivariumDisturbed']),
       test({ zk_synced_followers: '1x60', zk_quorum_size: '2x60' }, ['VivariumQuorumAtRisk']),
       // A voter in a crash loop is back for one scrape in four.

@@ -1,5 +1,6 @@
 /** Mocha loads this file in each worker, before the tests. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { existsSync } from 'node:fs'
 import inspector from 'node:inspector'
 import fc from 'fast-check'
 import Mocha from 'mocha'
@@ -18,6 +19,9 @@ Mocha.Runnable.prototype.timeout = function (this: Mocha.Runnable, ...given: unk
   const result = Reflect.apply(timeout, this, given)
   return given.length === 0 ? result * TIMEOUT_FACTOR : result
 }
+
+// So `start()` stays in memory in child processes too, and is not refused in a pod.
+Object.assign(process.env, { NODE_ENV: 'test' })
 
 // `.ci/run --search` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
 fc.configureGlobal({ seed: Number(TEST_SEED) })
@@ -41,6 +45,7 @@ function keepOnly(lanes: readonly string[], suite: Mocha.Suite): void {
 /** A mutant need only fail on some seed, and a recorded run belongs to its seed. All other tests hold on any seed. */
 const KEEPS_SEED = / @(mutant|recorded)\b/
 
+const hadDefaultFolder = existsSync('.vivarium')
 let testFile: string | undefined
 
 /** In a worker, `beforeAll` and `afterAll` run once for each file. */
@@ -66,5 +71,6 @@ export const mochaHooks = {
     for (const storage of usedStorages) storage.disable()
     usedStorages.clear()
     if (TEST_TIMES && testFile) recordTime(TEST_TIMES, pathInTests(testFile))
+    if (!hadDefaultFolder && existsSync('.vivarium')) throw new Error('a test has left .vivarium in the checkout')
   },
 }
