@@ -1,5 +1,5 @@
 // One process at a time polls, as often as the settings say. A database refuses the late writes of a former leader.
-import { exhaustMap, fromEvent, interval, switchMap, take, takeUntil } from 'rxjs'
+import { exhaustMap, fromEvent, interval, retry, switchMap, take, takeUntil } from 'rxjs'
 import { settings, start } from 'vivarium'
 import { lead$ } from 'vivarium/recipes'
 
@@ -24,7 +24,7 @@ const polls$ = lead$(
       exhaustMap(() => poll(lease.fence)),
     ),
   { signal: zk.signal },
-)
+).pipe(retry({ delay: 1000 })) // after an error, this process takes part in the election again
 // Without take, it goes on until the service shuts down.
 const polling = polls$.pipe(take(2)).forEach(console.log)
 

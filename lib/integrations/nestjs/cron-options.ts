@@ -1,12 +1,12 @@
 /** Translates the arguments of Nest's `@Cron` into those of `Schedule.open`. */
-import { map, type Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { badArguments } from '../../client/values/client-options.js'
 import { DAY_MS } from '../../model/timing.js'
 import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import { isObservable } from '../../platform/returned-work.js'
 import { cronTimes } from '../../recipes/schedule/cron-times.js'
 import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
-import { ownObservable } from '../../recipes/work/own-observable.js'
+import { mapOption } from '../../recipes/work/live-option.js'
 
 /** The options of `@FleetCron`: those of `Schedule`, and the others of `@Cron`. */
 export interface FleetCronOptions extends ScheduleOptions {
@@ -45,9 +45,7 @@ export function scheduleArguments(
   const options = { ...others, startWithin: others.startWithin ?? threshold }
   if (isObject(time) && !isObservable(time))
     return [expressionFor('toJSDate' in time ? time.toJSDate() : time), { ...options, timeZone: 'UTC' }]
-  const cron = isObservable(time)
-    ? ownObservable(time).pipe(map(each => each && cronExpression(each)))
-    : cronExpression(time)
+  const cron = isObservable(time) ? mapOption(time, each => each && cronExpression(each)) : cronExpression(time)
   return [cron, { ...options, timeZone: timeZoneOf(others.timeZone, utcOffset) }]
 }
 

@@ -3,12 +3,17 @@
  * - An invalid value is logged, and the last valid one stays. So it does after an error or the end of the observable.
  * - An observable that ends without any valid value fails the call, which would otherwise wait for ever.
  */
-import type { Observable } from 'rxjs'
+import { map, type Observable } from 'rxjs'
 import { callbackLog } from '../../client/session/callback.js'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { isObservable } from '../../platform/returned-work.js'
 import { ownObservable } from './own-observable.js'
+
+/** Converts each value, for an integration that imports no RxJS itself. */
+export function mapOption<T, R>(values$: Observable<T>, convert: (value: T) => R): Observable<R> {
+  return ownObservable(values$).pipe(map(convert))
+}
 
 export interface LiveOption<T> {
   /** Names the option in the log, such as `the expression of a schedule`. */
@@ -25,7 +30,7 @@ export interface LiveOption<T> {
 /** Returns the function that unsubscribes. For a plain value, it calls `next` once, or throws as `check` does. */
 export function followOption<T>(
   internals: ClientInternals,
-  given: unknown | Observable<unknown>,
+  given: unknown,
   { what, path, check, next, fail }: LiveOption<T>,
 ): () => void {
   if (!isObservable(given)) {

@@ -39,3 +39,19 @@ describe('the recipes of release 0.5', () => {
     expect(events).to.deep.equal(['created /hits/time', 'dataChanged /hits/time', 'deleted /hits/time'])
   })
 })
+
+describe('the data of a counter', () => {
+  const rows = [
+    ['without a ttl', undefined, '7', '-3'],
+    ['with a ttl', 60_000, '07', '-03'],
+    ['with a ttl, as release 0.11 writes them', 60_000, '7', '-03'],
+  ] as const
+  for (const [what, ttl, before, after] of rows)
+    it(`are read and written ${what}`, async () => {
+      await using ensemble = await openEnsemble(1, { seed: 1 })
+      const zk = await ensemble.client(1, { codec: text })
+      await zk.create('/hits', before, { ttl })
+      expect(await new Counter(zk, '/hits', { ttl }).add(-10)).to.equal(-3)
+      expect((await zk.get('/hits')).value).to.equal(after)
+    })
+})

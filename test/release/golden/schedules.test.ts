@@ -1,5 +1,6 @@
 /** The state of a schedule as releases write it. Processes of several releases take turns with one schedule. */
 import { expect } from 'chai'
+import { BehaviorSubject } from 'rxjs'
 import { text } from '../../../lib/index.js'
 import { Schedule } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
@@ -11,6 +12,23 @@ const tally = (due: number) => `"tally":{"due":${due},"failures":5,"consecutiveF
 const next = (since: number) => `"next":{"since":${since},"due":120000}`
 
 describe('the state of a schedule', () => {
+  it('is switched off by the cron `off`, after which no earlier run is made', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1, { codec: text })
+    const read = async () => JSON.parse((await zk.get('/report/state')).value!)
+    await zk.create('/report/state', '{"since":60000,"cron":"off","timeZone":"UTC"}', { parents: true })
+    const cron$ = new BehaviorSubject<string | undefined>('0 0 1 1 *')
+    ;(await Schedule.open(zk, '/report', cron$)).run(() => undefined).catch(() => undefined)
+    await ensemble.advance(1000)
+    expect(await read())
+      .to.include({ cron: '0 0 1 1 *' })
+      .and.not.have.property('last')
+    cron$.next(undefined)
+    await ensemble.advance(1000)
+    const { cron, since, next } = await read()
+    expect([cron, next]).to.deep.equal(['off', { since }])
+  })
+
   const states = [
     ['release 0.5', `{${STATE}}`, [1, 1, 0], false],
     ['release 0.6', `{${STATE},${tally(60_000)},${next(60_000)}}`, [5, 2, 7], true],

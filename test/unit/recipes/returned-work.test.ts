@@ -525,6 +525,16 @@ describe('work that a function returns', () => {
     expect([seconds, active, lines]).to.deep.equal([[0, 2], 0, []])
   })
 
+  it('a run$ that outlasts its signal fails with ABORTED, also if the stop closes the client first', async () => {
+    const stop = new AbortController()
+    const ended = resultOf(lastValueFrom(lock.run$(() => endless$, { signal: stop.signal })))
+    await ensemble.until(() => active === 1)
+    stop.abort()
+    await ensemble.advance(4999)
+    await ensemble.run(zk.close())
+    expect([await ended, active]).to.deep.equal(['ABORTED', 0])
+  })
+
   it('a function of lead that listens to its signal may await close() under untilShutdown', async () => {
     const started = await start({ env: {}, logger, peer: { thread: false } })
     const work = async ({ signal }: Lease) => {

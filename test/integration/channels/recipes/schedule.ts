@@ -1,5 +1,6 @@
 /** Schedules: which process runs, when, and what interruptions do. Virtual time begins on 2023-11-14, 22:13:20 UTC. */
 import { expect } from 'chai'
+import { BehaviorSubject, type Observable } from 'rxjs'
 import { raw, text } from '../../../../lib/index.js'
 import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.js'
 import { resultOf } from '../../../support/peers/observations.js'
@@ -18,7 +19,11 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
   })
 
   const timeOf = (date: Date) => date.toISOString().slice(11, 19)
-  const open = async (id: number, cron = HALF_MINUTES, options: ScheduleOptions = {}) => {
+  const open = async (
+    id: number,
+    cron: string | Observable<string | undefined> = HALF_MINUTES,
+    options: ScheduleOptions = {},
+  ) => {
     const zk = await bench.client(id, { codec: raw, onExpiry: 'renew' })
     return Schedule.open(zk, '/schedules/report', cron, { name: `${id}`, ...options })
   }
@@ -203,9 +208,10 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     await until('1 22:13:30 1')
     first.stop()
     await bench.advance(50_000)
-    const second = await start(2, undefined, '0,45 * * * * *')
+    const second = await start(2, undefined, '0,10,45 * * * * *')
     await bench.advance(5_000)
-    expect(runs).to.have.length(1)
+    // The run of 22:14:00 is due under both expressions, and that of 22:14:10 is not.
+    expect(runs).to.deep.equal(['1 22:13:30 1', '2 22:14:00 1'])
     await until('2 22:14:45 1')
 
     const zk = await bench.client(3, { codec: text })
@@ -217,6 +223,22 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     await zk.set('/schedules/report/state', 'no state')
     await start(3)
     await until('3 22:15:30 1')
+  })
+
+  it('follows an observable, which switches it on and off', async () => {
+    const cron$ = new BehaviorSubject<string | undefined>(undefined)
+    const zk = await bench.client(2, { codec: text })
+    const saved: unknown[] = []
+    zk.data$('/schedules/report/state').subscribe(({ value }) => saved.push(value && JSON.parse(value).cron))
+    const job = (): void => {
+      runs.push('run')
+      cron$.next(undefined)
+    }
+    void resultOf((await open(1, cron$)).run(job))
+    await bench.until(() => saved.at(-1) === 'off')
+    cron$.next(SECONDS)
+    await bench.until(() => saved.includes(SECONDS) && saved.at(-1) === 'off' && runs.length > 0)
+    expect(runs).to.deep.equal(['run'])
   })
 
   it('ends with its client', async () => {

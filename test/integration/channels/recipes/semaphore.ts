@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, type ZooKeeperError } from '../../../../lib/index.js'
-import { type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
+import { Lock, type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
 import { contentOf, resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { held, inOrder, tryAcrossExpiry } from './contenders.js'
@@ -176,6 +176,19 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     const wrong: PermitOptions[] = [{ permits: 4 }, { permits: 0 }, { permits: Number.NaN }]
     for (const options of wrong) expect(await resultOf(semaphore.acquire(options))).to.equal('BAD_ARGUMENTS')
     expect(await zk.exists('/sem')).to.equal(undefined)
+  })
+
+  it('is refused beside a lock at its path, and so is the lock', async () => {
+    const [semaphore, lock] = [await semaphoreAt(1), new Lock(await bench.client(2), '/sem')]
+    for (const [first, second] of [
+      [semaphore, lock],
+      [lock, semaphore],
+    ] as const) {
+      const lease = await bench.run(first.acquire())
+      expect(await bench.run(resultOf(second.acquire()))).to.equal('BAD_ARGUMENTS')
+      await lease.release()
+      await bench.settle()
+    }
   })
 
   it('gives a thousand permits at once', async () => {

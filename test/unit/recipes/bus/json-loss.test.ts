@@ -1,16 +1,22 @@
 import { expect } from 'chai'
 import { BusBench } from '../../../integration/bus/bus-bench.js'
+import { refused } from '../../../support/refusal.js'
 
 describe('a value of a bus whose content JSON drops', () => {
   const bench = new BusBench()
 
-  it('gets a warning as a message, a request and an answer', async () => {
-    await bench.one.bus.serve('rooms', () => ({ later: Promise.resolve() }))
-    for (const _ of [1, 2]) {
-      await bench.two.bus.publish('news', { to: new Set([1]) })
-      await bench.two.bus.request('rooms', 'a', { to: new Map([[1, 2]]) })
-    }
-    const named = bench.warnings.flatMap(each => /a Set|a Map|a promise/.exec(each)?.[0] ?? [])
-    expect(named).to.deep.equal(['a Set', 'a Map', 'a promise'])
+  it('is refused as a message, a request and an answer', async () => {
+    let calls = 0
+    await bench.one.bus.serve('rooms', () => ({ later: Promise.resolve(calls++) }))
+    const { bus } = bench.two
+    const sends = [
+      async () => bus.publish('news', { to: new Set([1]) }),
+      async () => bus.request('rooms', 'a', { to: new Map([[1, 2]]) }),
+      async () => bus.request('rooms', 'a', 1),
+    ]
+    const named: unknown[] = []
+    for (const send of sends)
+      named.push(/a Set|a Map|a promise/i.exec((await refused(send(), 'CODEC_ERROR')).message)?.[0].toLowerCase())
+    expect([named, calls]).to.deep.equal([['a set', 'a map', 'a promise'], 1])
   })
 })

@@ -38,7 +38,7 @@ describe('a lock and a semaphore at one path', () => {
       await ensemble.run(semaphore.acquire({ permits: 2 }))
     })
 
-  it('grants at most one of two that begin together', async () => {
+  it('K3: grants at most one of two that begin together', async () => {
     const both = await ensemble.run(Promise.allSettled([semaphore.acquire(), new Lock(zk, '/a').acquire()]))
     expect(both.map(({ status }) => status)).to.include('rejected')
   })

@@ -88,7 +88,7 @@ describe('a change of the expression of a schedule', () => {
     expect(runs).to.deep.equal([14])
   })
 
-  it('starts and repeats no run when processes with different values take turns', async () => {
+  it('K20: starts and repeats no run when processes with different values take turns', async () => {
     const stopFirst = await begin(live(at(14, 18)))
     const stopSecond = await begin(live(at(14, 15, 20)))
     await until(16)
