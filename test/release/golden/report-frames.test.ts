@@ -37,3 +37,14 @@ describe("the golden frames of a member's clock", () => {
       expect(decodeReportFrame(frameOf(`{"clock":${json}}`)), json).to.equal(undefined)
   })
 })
+
+describe('the golden report of a member that has seen a crash', () => {
+  const reportWith = (crashes: string) =>
+    `{"report":{"id":1,"ensemble":"e","state":"running","role":"leading","epoch":1,"applied":"0x1","causes":[],"links":[],"roles":[],"crashes":${crashes}}}`
+
+  it('is read, and ignored if a crash has no time', () => {
+    const crashes = '[{"id":2,"at":1800000000000,"address":"tcp://b:1","service":"shop"}]'
+    expect(decodeReportFrame(frameOf(reportWith(crashes)))?.report?.crashes).to.eql(JSON.parse(crashes))
+    expect(decodeReportFrame(frameOf(reportWith('[{"id":2,"address":"tcp://b:1"}]')))).to.equal(undefined)
+  })
+})
