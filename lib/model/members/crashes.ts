@@ -4,7 +4,7 @@ import type { Crash } from '../messages/inspection.js'
 /** Two members notice a silent end at different times, and by their own clocks. */
 const SAME_CRASH_MS = 60_000
 
-/** Each crash once, the newest first. A member that crashes again and again is listed as often as one witness saw it. */
+/** Each crash once, the newest first. Repeated crashes of a member count as often as one witness has seen them. */
 export function mergedCrashes(witnesses: readonly (readonly Crash[] | undefined)[]): Crash[] {
   const merged: Crash[] = []
   for (const crashes of witnesses) {

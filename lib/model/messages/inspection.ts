@@ -167,7 +167,7 @@ export interface InspectedSchedule extends Omit<RunTally, 'due'> {
 }
 
 export type WorkProblem = { readonly path: string } & (
-  | { readonly kind: 'backlog'; readonly count: number; readonly since: number }
+  | { readonly kind: 'backlog' | 'paused'; readonly count: number; readonly since: number }
   | { readonly kind: 'dead-letters'; readonly count: number }
   | { readonly kind: 'failing'; readonly count: number; readonly succeeded: number | undefined }
   | { readonly kind: 'overdue'; readonly since: number }

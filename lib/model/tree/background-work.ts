@@ -31,7 +31,7 @@ export function isPutBefore(number: number, other: number | undefined): boolean 
 }
 
 export function numberOf(entry: string): number {
-  return Number(entry.slice(PREFIX_LENGTH) || Number.NaN)
+  return dueTimeOf(entry) === undefined ? Number.parseInt(entry.slice(PREFIX_LENGTH), 10) : Number.NaN
 }
 
 /** The znodes of a queue at one moment. */
@@ -44,6 +44,8 @@ export interface QueueContents {
   readonly delayEnds: readonly number[]
   /** Since when the oldest item without a lock has waited. Infinite if there is none. */
   readonly oldest: number
+  /** The `ctime` of the znode `paused`, if it exists. */
+  readonly pausedAt?: number | undefined
 }
 
 /** Only a taker ends a delay, so an item whose delay is over counts as waiting although it is still locked. */
@@ -64,6 +66,7 @@ export function queueFigures(path: string, contents: QueueContents, now: number)
     delayed: delayed - due,
     dead,
     oldestMs: Math.max(0, now - oldest),
+    ...(contents.pausedAt !== undefined && { pausedAt: contents.pausedAt }),
   }
 }
 
@@ -98,11 +101,12 @@ export function summarizeWork(
 ): InspectedWork {
   const problems: WorkProblem[] = []
   const items = { waiting: 0, running: 0, dead: 0 }
-  for (const { path, waiting, running, dead, oldestMs } of queues) {
+  for (const { path, waiting, running, dead, oldestMs, pausedAt } of queues) {
     items.waiting += waiting
     items.running += running
     items.dead += dead
-    if (oldestMs > LATE_MS) problems.push({ path, kind: 'backlog', count: waiting, since: now - oldestMs })
+    if (pausedAt !== undefined) problems.push({ path, kind: 'paused', count: waiting, since: pausedAt })
+    else if (oldestMs > LATE_MS) problems.push({ path, kind: 'backlog', count: waiting, since: now - oldestMs })
     if (dead > 0) problems.push({ path, kind: 'dead-letters', count: dead })
   }
   for (const { path, consecutiveFailures: count, succeeded, processes, next = now } of schedules) {

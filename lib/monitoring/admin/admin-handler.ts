@@ -65,9 +65,9 @@ export function randomToken(): string {
  * The screens have these limits:
  * - A member searches 100,000 sessions, watches or znodes, and the data of 10,000. Without every permission on `/`, or
  *   on Apache ZooKeeper, a search covers 3,000 znodes from the path in the filter.
- * - They list 100 locks, schedules or queues, and 200 sessions, ephemerals, watches or changes of a value.
- * - They list 50 services with 20 instances each, and 20 rate limits with the busiest of 100 keys. The one whose path
- *   is the filter gets 500 instances, or 3,000 keys. "Put back all" takes 1,000 dead letters at a time.
+ * - They list 100 locks, schedules or queues, and 200 sessions, ephemerals or watches, and 10,000 changes.
+ * - They list 50 services with 20 instances each, and 20 rate limits with the busiest of 10,000 keys in all. The one
+ *   whose path is the filter gets 500 instances, or all 10,000 keys.
  * - The tree has 40 open branches. From 2,000 children on, the names may be 5 s old. Hex shows 64 KiB, a save takes
  *   4 MiB, and a path must fit into Node's 16 KiB for the URL and headers.
  * - A member keeps five minutes of writes and latency, and 200 changes of role. It tells the others the last 50.

@@ -9,7 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { cleanAuthor } from '../../model/author.js'
 import type { Clock } from '../../platform/clock.js'
 import { isRead } from '../http-adapter.js'
-import { applyChange } from './changes.js'
+import { Changes } from './changes.js'
 import { Guard, type GuardOptions } from './guard.js'
 import { Refusal, send, sendFailure } from './http-answers.js'
 import { LiveStreams } from './live-streams.js'
@@ -23,6 +23,7 @@ export class AdminService {
   readonly #guard: Guard
   readonly #views: Views
   readonly #streams: LiveStreams
+  readonly #changes = new Changes()
   readonly #files = new PageFiles()
 
   constructor(source: Source, options: GuardOptions & Pick<AdminOptions, 'user'>, clock: Clock) {
@@ -48,9 +49,9 @@ export class AdminService {
         this.#guard.checkChange(request)
         const user = this.#user?.(request) || request.socket.remoteAddress || 'a local user'
         const open = () => this.#source.clientOf(cleanAuthor(`${user} (admin page)`))
-        const changed = await applyChange(open, name!, query, request, body)
+        const changed = await this.#changes.apply(open, name!, query, request, body)
         this.refresh()
-        return send(response, 200, 'application/json', JSON.stringify(changed))
+        return send(response, 'code' in changed ? 409 : 200, 'application/json', JSON.stringify(changed))
       }
       if (request.method !== 'GET') throw new Refusal(405, 'BAD_METHOD', 'Only GET and POST are answered here.')
       if (name === 'live') return this.#streams.open(response, this.#views.live(query))

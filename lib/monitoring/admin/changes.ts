@@ -1,8 +1,10 @@
 /**
- * The changes that the admin page makes: to one znode, and to the dead letters of a queue.
+ * The changes that the admin page makes: to one znode, and to a queue. All take the same steps.
  *
+ * - The instances that follow the znode check the change, unless the operator has seen their answers (`checked`).
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
+ * - A request that repeats the id `attempt` of an earlier one gets that one's outcome, and writes nothing.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
  * - `check` only asks the instances about a value. It needs the same rights as a change.
  */
@@ -10,122 +12,178 @@
 import type { IncomingMessage } from 'node:http'
 import { checkChange } from '../../client/calls/change-check.js'
 import { changedFields, settingIn } from '../../client/calls/confirmation.js'
+import { IF_MISSING, type UndoOptions } from '../../client/calls/history.js'
+import type { TransactionView } from '../../client/calls/transaction-view.js'
 import type { Client } from '../../client/client.js'
-import { whyNotDurable } from '../../client/durable.js'
+import { durable, whyNotDurable } from '../../client/durable.js'
 import { except } from '../../client/session/reply-error.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { Verdict } from '../../model/messages/consumers.js'
-import { NEVER_ABORTS } from '../../platform/waits.js'
+import { PEER_PATHS } from '../../model/messages/peer-paths.js'
+import { nameOf, parentOf } from '../../model/tree/path.js'
 import { aclFor } from '../../recipes/lease/protection.js'
-import { Queue } from '../../recipes/queue/queue.js'
-import { compareEntries, QueueLayout } from '../../recipes/queue/queue-layout.js'
 import { Refusal } from './http-answers.js'
+import type { Changed, Failure } from './page/answers.js'
 import { badParameter, pathIn, wholeNumberIn, zxidIn } from './parameters.js'
-import { CALL_TIMEOUT_MS } from './source.js'
+import { type QueueChange, queueChanges } from './queue-changes.js'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
-/** `put-back-all` takes this many letters, so that its request ends within seconds. The page names this number. */
-const LETTERS_MAX = 1000
-const CHECK_MS = 3000
+/** How long the instances have for their answers, and the ensemble for the whole check. */
+const ANSWER_MS = 3000
+const CHECK_MS = 6000
 const CLOSE_TIMEOUT_MS = 1000
+const ATTEMPTS_KEPT = 1000
 
-interface Change {
-  readonly zk: Client
-  readonly path: string
-  readonly query: URLSearchParams
+interface Change extends QueueChange {
   readonly value: Uint8Array
 }
 
-const changes = new Map<string, (change: Change) => Promise<unknown>>([
-  ['create', ({ zk, path, value }) => zk.create(path, value)],
-  ['set', async change => change.zk.set(change.path, change.value, { version: await seenVersion(change) })],
-  ['delete', async change => change.zk.delete(change.path, { version: await seenVersion(change) })],
-  ['restore', restore],
-  ['put-back', change => settleLetter(change, letterIn(change.query), 'putBack')],
-  ['discard', change => settleLetter(change, letterIn(change.query), 'discard')],
-  ['put-back-all', putBackAll],
+/** A change whose parameters are valid. */
+interface Plan {
+  /** The new data of the znode, for the check. Null deletes it. A change of a queue has none. */
+  readonly data?: Uint8Array | null
+  write(): Promise<unknown>
+}
+
+const plans = new Map<string, (change: Change) => Plan | Promise<Plan>>([
+  ['create', planCreate],
+  ['set', change => planReplace(change, change.value, view => view.set(change.path, change.value))],
+  ['delete', change => planReplace(change, null, view => view.delete(change.path))],
+  ['restore', planRestore],
+  ...Object.entries(queueChanges).map(
+    ([name, write]) => [name, (change: Change) => ({ write: () => write(change) })] as const,
+  ),
 ])
 
-/** @param body the request's body, if a framework has read it. */
-export async function applyChange(
-  openClient: () => Promise<Client>,
-  name: string,
-  query: URLSearchParams,
-  request: IncomingMessage,
-  body: unknown,
-): Promise<{ readonly path: string; readonly warning: string | undefined } | Verdict> {
-  const apply = changes.get(name)
-  if (apply === undefined && name !== 'check') throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
-  const path = pathIn(query)
-  const value = bytesOf(typeof body === 'string' ? body : await bodyOf(request))
-  const zk = await openClient()
-  try {
-    if (apply === undefined) return await check({ zk, path, query, value })
-    await apply({ zk, path, query, value })
-    return { path, warning: await whyNotDurable(zk) }
-  } finally {
-    // A session that cannot close expires.
-    await except('CONNECTION_LOSS', zk.close({ timeout: CLOSE_TIMEOUT_MS }))
+/** A failure has the objections of the instances. */
+type Outcome = Changed | Failure | Verdict
+
+export class Changes {
+  /** The changes that are in flight or have taken effect, by the id of their attempt. The oldest come first. */
+  readonly #attempts = new Map<string, Promise<Outcome>>()
+
+  /** @param body the request's body, if a framework has read it. */
+  async apply(
+    openClient: () => Promise<Client>,
+    name: string,
+    query: URLSearchParams,
+    request: IncomingMessage,
+    body: unknown,
+  ): Promise<Outcome> {
+    if (!plans.has(name) && name !== 'check') throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
+    const path = pathIn(query)
+    // Reading such a path could start a backup.
+    if (path.startsWith(PEER_PATHS)) throw badParameter(`${path} belongs to the peer, and cannot be changed.`)
+    const value = bytesOf(typeof body === 'string' ? body : await bodyOf(request))
+    return this.#once(query.get('attempt'), async () => {
+      const zk = await openClient()
+      try {
+        return await (name === 'check' ? check(zk, path, value) : perform(name, { zk, path, query, value }))
+      } finally {
+        // A session that cannot close expires.
+        await except('CONNECTION_LOSS', zk.close({ timeout: CLOSE_TIMEOUT_MS }))
+      }
+    })
+  }
+
+  #once(attempt: string | null, act: () => Promise<Outcome>): Promise<Outcome> {
+    if (attempt === null) return act()
+    const outcome = this.#attempts.get(attempt) ?? act()
+    this.#attempts.set(attempt, outcome)
+    if (this.#attempts.size > ATTEMPTS_KEPT) this.#attempts.delete(this.#attempts.keys().next().value!)
+    const forget = () => this.#attempts.delete(attempt)
+    outcome.then(each => 'code' in each && forget(), forget)
+    return outcome
   }
 }
 
-async function check({ zk, path, value }: Change): Promise<Verdict> {
-  const before = await except('NO_NODE', zk.get(path))
-  const znode = { path, data: value, fields: changedFields(settingIn(before?.value), settingIn(value)) }
-  const { instances, ...verdict } = await checkChange(zk, path, [znode], { timeoutMs: CHECK_MS, signal: NEVER_ABORTS })
-  if (instances.length > 0 || verdict.unanswered.length > 0) return verdict
-  // The editor changes any znode, and most are no settings.
-  return { ...verdict, unused: [], warnings: [...verdict.unused, ...verdict.warnings] }
+async function perform(name: string, change: Change): Promise<Changed | Failure> {
+  const { zk, path, query } = change
+  const { data, write } = await plans.get(name)!(change)
+  if (data !== undefined && !query.has('checked')) {
+    const verdict = await check(zk, path, data)
+    const objections = [...verdict.refusals, ...verdict.unanswered, ...verdict.unused]
+    if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
+  }
+  await write()
+  return { path, warning: await whyNotDurable(zk) }
 }
 
-async function seenVersion({ zk, path, query }: Change): Promise<number> {
+async function check(zk: Client, path: string, data: Uint8Array | null): Promise<Verdict> {
+  const signal = AbortSignal.timeout(CHECK_MS)
+  try {
+    const before = await except(['NO_NODE', 'NO_AUTH'], zk.get(path, { signal }))
+    const znode = { path, data, fields: data === null ? [] : changedFields(settingIn(before?.value), settingIn(data)) }
+    const { instances, cannotAsk, ...verdict } = await checkChange(zk, path, [znode], { timeoutMs: ANSWER_MS, signal })
+    // Most znodes are no settings, and one that no instance uses is safe to delete.
+    const isUseExpected = data !== null && (instances.length > 0 || verdict.unanswered.length > 0)
+    return isUseExpected ? verdict : { ...verdict, unused: [], warnings: [...verdict.unused, ...verdict.warnings] }
+  } catch (error) {
+    if (!signal.aborted) throw error
+    return {
+      refusals: [],
+      unanswered: [`the ensemble has not answered within ${CHECK_MS} ms`],
+      unused: [],
+      warnings: [],
+    }
+  }
+}
+
+/** ZooKeeper inherits no ACL, and an open child would show its value to every client. */
+function planCreate({ zk, path, query, value }: Change): Plan {
+  if (nameOf(path).trim() !== nameOf(path)) throw badParameter('A name cannot begin or end with white space.')
+  const write = async () =>
+    zk.create(path, value, {
+      acl: await aclFor(zk, parentOf(path), undefined, undefined),
+      parents: query.has('parents'),
+    })
+  return { data: value, write }
+}
+
+function planReplace(
+  { zk, path, query }: Change,
+  data: Uint8Array | null,
+  step: (view: TransactionView<Uint8Array>) => void,
+): Plan {
   const [version, mzxid] = [wholeNumberIn(query, 'version'), query.get('mzxid')]
   if (version === undefined || version === -1 || mzxid === null)
     throw badParameter('A change must give the version and the mzxid that it replaces.')
-  const stat = await zk.exists(path, { fresh: true })
-  if (stat !== undefined && formatId(stat.mzxid) !== mzxid) throw overtaken(path)
-  return version
+  const replace = async (view: TransactionView<Uint8Array>): Promise<void> => {
+    // The commit fails if the znode has changed since this read, so the stat that follows holds at the commit too.
+    const present = (await view.get(path)) ?? new Uint8Array()
+    const stat = await zk.exists(path, { fresh: true })
+    if (stat?.version === version && formatId(stat.mzxid) === mzxid) return step(view)
+    // An earlier attempt may have gone to another server.
+    const isDone = stat === undefined ? data === null : data !== null && Buffer.compare(present, data) === 0
+    if (isDone && query.has('attempt'))
+      return void (await except(
+        'UNIMPLEMENTED',
+        durable(zk, () => zk.exists(path)),
+      ))
+    if (stat === undefined) throw new ZooKeeperError('NO_NODE', `Another client has deleted ${path}`, { path })
+    throw overtaken(path)
+  }
+  return { data, write: () => zk.transact(replace) }
 }
 
 /** Goes back to the value at `zxid`. Without a version, the operator has seen that the znode is deleted. */
-async function restore(change: Change): Promise<unknown> {
+async function planRestore(change: Change): Promise<Plan> {
   const { zk, path, query } = change
   const zxid = zxidIn(query)
   const past = zxid === undefined ? undefined : await zk.getAt(path, zxid)
   if (zxid === undefined || past === undefined) throw badParameter('Give a zxid at which the znode existed.')
-  if (query.has('version')) return zk.set(path, past.value, { version: await seenVersion(change) })
+  const data = past.value ?? new Uint8Array()
+  if (query.has('version')) return planReplace(change, data, view => view.set(path, past.value))
   if (await zk.exists(path, { fresh: true })) throw overtaken(path)
   if (past.stat.ephemeralOwner !== 0n) throw badParameter('An ephemeral znode cannot be restored.')
-  return zk.restoreAt(path, zxid)
+  const options: UndoOptions = { [IF_MISSING]: true }
+  return { data, write: () => zk.restoreAt(path, zxid, options) }
 }
 
 function overtaken(path: string): ZooKeeperError {
-  return new ZooKeeperError('BAD_VERSION', `another client has changed ${path}`, { path })
-}
-
-function letterIn(query: URLSearchParams): string {
-  const id = query.get('id') ?? ''
-  if (id === '' || id.includes('/')) throw badParameter('id must be the id of a dead letter.')
-  return id
-}
-
-async function settleLetter({ zk, path }: Change, id: string, how: 'putBack' | 'discard'): Promise<void> {
-  const layout = new QueueLayout(path)
-  // A queue creates its folders, so make sure that this path is one.
-  if (!(await zk.exists(layout.letter(id))))
-    throw new ZooKeeperError('NO_NODE', `${path} has no dead letter ${id}. It may have been put back already`, { path })
-  // The item keeps its ACL, which may be stricter than that of the queue's znode.
-  const acl = await aclFor(zk, layout.entry(id), undefined, undefined)
-  await new Queue(zk, path, { acl })[how]({ id }, { timeout: CALL_TIMEOUT_MS })
-}
-
-/** One after another, which keeps their order. */
-async function putBackAll(change: Change): Promise<void> {
-  const ids = await change.zk.getChildren(new QueueLayout(change.path).dead)
-  for (const id of ids.sort(compareEntries).slice(0, LETTERS_MAX))
-    await except('NO_NODE', settleLetter(change, id, 'putBack'))
+  return new ZooKeeperError('BAD_VERSION', `Another client has changed ${path}, so nothing was written`, { path })
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

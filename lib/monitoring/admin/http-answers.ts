@@ -57,19 +57,27 @@ const statuses: { readonly [Code in ErrorCode]?: number } = {
   UNIMPLEMENTED: 501,
 }
 
-/** Replacements for the client's messages, which name only the request. */
-const refusals: { readonly [Code in ErrorCode]?: string } = {
-  NODE_EXISTS: 'A znode with this name exists already',
-  NOT_EMPTY: 'The znode has children. Delete them first',
-  NO_CHILDREN_FOR_EPHEMERALS: 'An ephemeral znode cannot have children',
+/** Replacements for the client's messages, which name only the request. Each gets the path, or "the znode". */
+const refusals: { readonly [Code in ErrorCode]?: (znode: string) => string } = {
+  NO_NODE: znode => `There is no znode ${znode}`,
+  NO_AUTH: znode => `The ACL of ${znode} or of its parent does not let this page do that`,
+  BAD_VERSION: znode => `Another client has changed ${znode}, so nothing was written`,
+  NODE_EXISTS: () => 'A znode with this name exists already',
+  NOT_EMPTY: znode => `${znode} has children. Delete them first`,
+  NO_CHILDREN_FOR_EPHEMERALS: () => 'An ephemeral znode cannot have children',
+  QUOTA_EXCEEDED: znode => `The change of ${znode} would exceed a quota`,
 }
+/** The start of a client's message, such as `setData /x: ` or `multi: step 1 (…) failed, …`. */
+const CALL =
+  /^(?:multi: step .*|(?:[a-z]+[A-Z]\w*|get|set|create|delete|exists|multi|sync|transact|history)(?: \/.*?)?(?:: |$))/
 
 export function failureOf(error: unknown): Failure {
   if (error instanceof Refusal) return { code: error.code, message: error.message }
   if (!(error instanceof ZooKeeperError)) return { code: 'INTERNAL', message: String(error) }
-  const doubt = error.outcome === 'unknown' ? ' The change may have taken effect.' : ''
-  const what = refusals[error.code] ?? error.reason
-  return { code: error.code, message: `${what}.${doubt}` }
+  const { code, path, reason, outcome } = error
+  const replaced = CALL.test(reason) ? refusals[code]?.(path ?? 'the znode') : undefined
+  const message = `${replaced ?? (reason.replace(CALL, '') || 'The ensemble has not carried out the request')}.`
+  return { code, message, ...(outcome === 'unknown' && { isInDoubt: true }) }
 }
 
 export function sendFailure(response: ServerResponse, error: unknown): void {

@@ -6,6 +6,12 @@ import type { MemberAnswer } from './source.js'
 const POLL_MS = 20
 /** After a longer time without an open page, it is unknown when a member has gone. */
 const GAP_MS_MAX = 10_000
+export const ROLES_MAX = 400
+
+/** Appends the roles that a member reports to those recorded before its last restart. */
+export function withEarlier(recorded: readonly RoleChange[] = [], roles: readonly RoleChange[]): readonly RoleChange[] {
+  return [...recorded.filter(({ at }) => at < (roles[0]?.at ?? 0)), ...roles].slice(-ROLES_MAX)
+}
 
 export class LinkedMembers {
   readonly #clock: Pick<Clock, 'now' | 'wall' | 'schedule'>
@@ -33,14 +39,22 @@ export class LinkedMembers {
       const answer = { ...known, id: report.id, report, roles: report.roles }
       if (known === undefined) answers.push(answer)
       else if (known.report === undefined) answers[answers.indexOf(known)] = answer
-      this.#roles.set(report.id, report.roles)
     }
-    for (const [id, roles] of this.#roles) {
-      if (!listed.has(id)) this.#roles.delete(id)
-      else if (!answers.some(answer => answer.id === id)) answers.push(this.#gone(id, roles))
+    for (const { report, roles } of answers) {
+      if (report === undefined) continue
+      this.#roles.set(report.id, withEarlier(this.#roles.get(report.id), roles))
+      this.#hosts.set(report.id, report.host)
     }
-    for (const { report } of answers) if (report !== undefined) this.#hosts.set(report.id, report.host)
-    for (const id of this.#hosts.keys()) if (listed.size > 0 && !listed.has(id)) this.#hosts.delete(id)
+    const crashed = new Set(answers.flatMap(({ report }) => report?.crashes?.map(({ id }) => id) ?? []))
+    for (const id of new Set([...this.#roles.keys(), ...crashed])) {
+      const [roles = [], at] = [this.#roles.get(id), answers.findIndex(answer => answer.id === id)]
+      if (answers[at]?.report !== undefined) answers[at] = { ...answers[at], roles }
+      else if (listed.has(id)) answers.push(...(at < 0 ? [this.#gone(id, roles)] : []))
+      else if (!crashed.has(id)) this.#roles.delete(id)
+      else if (at < 0) answers.push({ id, report: undefined, roles, isRemoved: true })
+    }
+    for (const id of this.#hosts.keys())
+      if (listed.size > 0 && !listed.has(id) && !crashed.has(id)) this.#hosts.delete(id)
     return answers.map(answer => (answer.id === undefined ? answer : { ...answer, host: this.#hosts.get(answer.id) }))
   }
 

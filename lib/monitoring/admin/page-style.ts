@@ -46,6 +46,7 @@ code, pre, textarea, .name { font-family: var(--mono); font-size: 0.9em; }
 :focus-visible { outline: 2px solid var(--info); outline-offset: 2px; }
 :is(h1, h2, h3, .note):focus { outline: none; }
 .soft { color: var(--soft); }
+.stale { filter: grayscale(1); }
 .spoken, .skip:not(:focus) { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
 .good { --tone: var(--good); --tone-bg: var(--good-bg); --fill: var(--good-fill); }
 .warn { --tone: var(--warn); --tone-bg: var(--warn-bg); --fill: var(--warn-fill); }
@@ -59,6 +60,7 @@ body > header { background: var(--card); border-bottom: 1px solid var(--line); }
 .bar.top { padding-top: 0.8rem; gap: 0.5rem 0.75rem; }
 .brand { display: flex; align-items: center; gap: 0.5rem; font-weight: 700; font-size: 1.1rem; }
 .push { margin-left: auto; }
+.first { order: -1; }
 nav.bar { gap: 0 0.25rem; padding-top: 0.3rem; }
 nav.bar a { padding: 0.6rem 0.75rem; color: var(--soft); font-weight: 500; text-decoration: none; }
 nav.bar a[href^='#/tree'] { margin-left: auto; }
@@ -113,6 +115,7 @@ tbody tr:hover td { background: var(--well); }
 table:has(.actions) th:last-child { text-align: right; }
 td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right: 0; background: var(--card); }
 .error { color: var(--bad); }
+td .error { min-width: 12rem; white-space: normal; }
 .number { text-align: right; white-space: nowrap; }
 .facts { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 0.35rem 1.25rem; }
 .facts > * { align-self: baseline; }
@@ -227,6 +230,15 @@ pre.diff { padding-inline: 0; }
 .lanes rect { fill: var(--fill); }
 .lanes text { fill: var(--card); font-size: 0.8rem; font-weight: 600; }
 
+@media (max-width: 40rem) {
+  .history thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+  .history tbody tr { display: flex; flex-wrap: wrap; align-items: baseline; border-top: 1px solid var(--line); }
+  .history td, .history td:has(> .actions) { position: static; border: 0; }
+  .history td:nth-child(3) { max-width: 100%; }
+  .history td:last-child { margin-left: auto; }
+  .history .name { white-space: pre-wrap; }
+  .history .actions { flex-direction: row; }
+}
 @media (max-width: 56rem) {
   .columns, .pictures, .explorer { grid-template-columns: minmax(0, 1fr); }
   .side { position: static; }

@@ -22,7 +22,7 @@ export function pathIn(query: URLSearchParams): string {
 export function filterIn(query: URLSearchParams): string {
   const filter = query.get('filter') ?? ''
   if (filter.length > FILTER_LENGTH_MAX) throw badParameter(`A filter has at most ${FILTER_LENGTH_MAX} characters.`)
-  return filter
+  return filter.trim()
 }
 
 export function wholeNumberIn(query: URLSearchParams, name: string): number | undefined {
@@ -31,9 +31,10 @@ export function wholeNumberIn(query: URLSearchParams, name: string): number | un
   return text === null ? undefined : Number(text)
 }
 
-export function zxidIn(query: URLSearchParams): bigint | undefined {
-  const text = query.get('zxid')
-  if (text !== null && !/^0x[\da-f]{1,16}$/.test(text)) throw badParameter('zxid must be hexadecimal, as 0x100000002.')
+export function zxidIn(query: URLSearchParams, name = 'zxid'): bigint | undefined {
+  const text = query.get(name)
+  if (text !== null && !/^0x[\da-f]{1,16}$/.test(text))
+    throw badParameter(`${name} must be hexadecimal, as 0x100000002.`)
   return text === null ? undefined : BigInt(text)
 }
 

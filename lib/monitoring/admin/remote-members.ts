@@ -19,7 +19,7 @@ import {
 } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
-import { LinkedMembers } from './linked-members.js'
+import { LinkedMembers, ROLES_MAX, withEarlier } from './linked-members.js'
 import type { Problem } from './page/answers.js'
 import {
   CALL_TIMEOUT_MS,
@@ -140,7 +140,6 @@ export class RemoteMembers implements Source {
 
 /** A member that does not answer within this time is shown as unreachable. */
 const ANSWER_TIMEOUT_MS = 3000
-const ROLES_MAX = 400
 const roleNames = new Map([
   ['leader', 'leading'],
   ['standalone', 'leading'],
@@ -186,17 +185,13 @@ class RemoteMember {
       problem = { code: 'not-inspected', message: (error as Error).message, next, blocking: false }
     }
     this.#id = report?.id ?? this.#id
-    this.#roles = (report === undefined ? this.#observed(role, status) : this.#reported(report.roles)).slice(-ROLES_MAX)
+    this.#roles =
+      report === undefined ? this.#observed(role, status).slice(-ROLES_MAX) : withEarlier(this.#roles, report.roles)
     return { id: this.#id, report, status, problem, roles: this.#roles }
   }
 
   close(): Promise<void> {
     return this.#session.close()
-  }
-
-  /** Appends the roles that the member reports to those recorded before its last restart. */
-  #reported(roles: readonly RoleChange[]): readonly RoleChange[] {
-    return [...this.#roles.filter(({ at }) => at < (roles[0]?.at ?? 0)), ...roles]
   }
 
   #observed(role: string, { epoch = 0 }: MemberStatus): readonly RoleChange[] {

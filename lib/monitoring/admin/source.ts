@@ -48,6 +48,8 @@ export interface MemberAnswer {
   /** Why there is no report. */
   readonly problem?: Problem | undefined
   readonly roles: readonly RoleChange[]
+  /** It has crashed and is no longer listed. Only its roles and its host are still shown. */
+  readonly isRemoved?: true
 }
 
 export type ListTopic = Exclude<InspectionKind, 'member' | 'others'>

@@ -6,8 +6,8 @@ import { builtFile } from '../../support/built.js'
 import { cleanUp, later, listen, openPeers, Site } from '../../support/peers/admin-site.js'
 
 const forms = {
-  'ES modules': () => import(pathToFileURL(builtFile('lib', 'http', 'index.js')).href),
-  CommonJS: async () => createRequire(import.meta.url)(builtFile('commonjs', 'lib', 'http', 'index.js')),
+  'ES modules': () => import(pathToFileURL(builtFile('lib', 'monitoring', 'index.js')).href),
+  CommonJS: async () => createRequire(import.meta.url)(builtFile('commonjs', 'lib', 'monitoring', 'index.js')),
 }
 
 describe('the built admin page', function () {

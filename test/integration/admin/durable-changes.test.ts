@@ -1,4 +1,4 @@
-/** The admin page and the command wait until the store has their change, and warn if it does not answer. */
+/** The admin page and the command wait until the store has their change, and name it if it does not answer. */
 import { expect } from 'chai'
 import { durable, Peer } from '../../../lib/index.js'
 import { MemoryStore, type Store } from '../../../lib/store/index.js'
@@ -16,7 +16,7 @@ describe("an operator's change", function () {
     expect(JSON.parse((await (await serve(peer)).change('create', { path: '/a' })).text)).to.deep.equal({ path: '/a' })
   })
 
-  it('has a warning only while the store is down', async () => {
+  it('is in doubt while the store is down, also if the page repeats it', async () => {
     let isDown = false
     const real = new MemoryStore().open()
     const store: Store = {
@@ -29,16 +29,19 @@ describe("an operator's change", function () {
     later(() => peer.close())
     later(() => (isDown = false))
     const site = await serve(peer)
-    const warningsOf = async (path: string): Promise<string[]> => {
-      const [page, command] = await Promise.all([
+    const create = (path: string) =>
+      Promise.all([
         site.change('create', { path: `${path}-by-page` }),
         vivarium(['create', `${path}-by-command`, '--server', serversOf([peer])]),
       ])
-      expect([page.status, command.code]).to.deep.equal([200, 0])
-      return [JSON.parse(page.text).warning ?? '', command.stderr]
-    }
-    expect(await warningsOf('/stored')).to.deep.equal(['', ''])
+    const [stored, ended] = await create('/stored')
+    expect([stored.text, ended.code, ended.stderr]).to.deep.equal(['{"path":"/stored-by-page"}', 0, ''])
+    const { mzxid } = await site.view('value', { path: '/stored-by-page' })
+    const set = () => site.change('set', { path: '/stored-by-page', version: '0', mzxid, attempt: 'a' }, 'new')
     isDown = true
-    for (const warning of await warningsOf('/late')) expect(warning).to.include('the store has not confirmed')
+    const [first, [page, command]] = await Promise.all([set(), create('/late')])
+    expect([page.status, JSON.parse(page.text).isInDoubt, command.code]).to.deep.equal([503, true, 76])
+    for (const message of [page.text, command.stderr]) expect(message).to.include('the store has not confirmed')
+    expect([first.status, (await set()).status]).to.deep.equal([503, 503])
   })
 })

@@ -119,7 +119,7 @@ describe('adminHandler', function () {
 
   it('refuses bad input with a code', async () => {
     const reads = ['tree?path=a', 'tree?path=/a//b', 'tree?path=/&offset=x', `watches?filter=${'x'.repeat(1025)}`]
-    reads.push('value?path=/&zxid=7', 'history?path=/&limit=201', 'branches?open=[1]')
+    reads.push('value?path=/&zxid=7', 'history?path=/&limit=10001', 'branches?open=[1]')
     for (const read of reads) expect(outcomeOf(await site.ask(`-/api/${read}`)), read).to.equal('400 BAD_ARGUMENTS')
     expect(outcomeOf(await site.ask('-/api/value?path=/zookeeper/vivarium-peer/backup/0'))).to.equal('404 NO_NODE')
     expect(outcomeOf(await site.ask('-/api/create?path=/a', {}, 'no base64!'))).to.equal('400 BAD_ARGUMENTS')

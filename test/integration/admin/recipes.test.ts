@@ -84,14 +84,14 @@ describe('the recipes on the admin page', function () {
     expect((await queue.take()).value).to.deep.equal({ job: 7 })
   })
 
-  it('read some keys of a large rate limiter, and more if it is the filter', async () => {
+  it('show the key of a rate limiter that is at its limit, among many others', async () => {
     const limiter = new RateLimiter(zk, '/limits/many', { limit: 5, windowMs: 600_000, timeout: 20_000 })
     await Promise.all(
-      Array.from({ length: 150 }, (_, index) => limiter.take(`${index}`, { cost: index === 77 ? 4 : 1 })),
+      Array.from({ length: 302 }, (_, index) => limiter.take(`${index}`, { cost: index === 77 ? 5 : 1 })),
     )
-    const limitWith = async (filter: string) => (await site.view('limits', { filter })).rows[0]!
-    expect(await limitWith('many')).to.include({ keys: 150, keysRead: 100 })
-    expect((await limitWith('/limits/many')).busiest[0]).to.include({ key: '77', used: 4 })
+    const many = (await site.view('limits')).rows.find(({ path }) => path === '/limits/many')!
+    expect(many).to.include({ keys: 302, keysRead: 302 })
+    expect(many.busiest[0]).to.include({ key: '77', used: 5 })
   })
 
   it('are found beside 10,000 children with a bounded number of reads, and always by their path', async () => {

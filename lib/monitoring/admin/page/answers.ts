@@ -2,8 +2,9 @@
  * The JSON that the admin page's server sends to its script. Both sides are compiled against these types.
  * Times are wall-clock milliseconds. Zxids are hexadecimal text with `0x`.
  */
-import type { ConsumerRow } from '../../../model/messages/consumers.js'
+import type { ConsumerRow, Verdict } from '../../../model/messages/consumers.js'
 import type {
+  Crash,
   InspectedQuorum,
   InspectedSession,
   Inspections,
@@ -14,6 +15,10 @@ import type {
 export interface Failure {
   readonly code: string
   readonly message: string
+  /** A change that has failed so may have taken effect. */
+  readonly isInDoubt?: boolean | undefined
+  /** The answers of the instances, if their objections have stopped a change. */
+  readonly verdict?: Verdict | undefined
 }
 
 export interface Problem extends Failure {
@@ -49,6 +54,12 @@ export interface MemberView {
   readonly problems: readonly Problem[]
 }
 
+export interface CrashView extends Crash {
+  /** Undefined unless the page has seen the member run. */
+  readonly host: string | undefined
+  readonly isRecent: boolean
+}
+
 export interface EnsembleView {
   readonly name: string | undefined
   readonly readOnly: boolean
@@ -60,6 +71,8 @@ export interface EnsembleView {
   /** Undefined while no member serves, and for Apache ZooKeeper and earlier releases. */
   readonly quorum: InspectedQuorum | undefined
   readonly members: readonly MemberView[]
+  /** The newest first. */
+  readonly crashes: readonly CrashView[]
 }
 
 export interface ActivityStep {
@@ -133,6 +146,7 @@ export interface Paged<Row> {
 /** A child has no stat if it may not be read. `preview` is the beginning of its value. */
 export type ChildrenView = Paged<{
   readonly name: string
+  readonly key: BranchRow['key']
   readonly stat: StatView | undefined
   readonly preview: string | undefined
 }>
@@ -142,6 +156,8 @@ export type OpenBranch = readonly [path: string, position: number | string]
 
 export interface BranchRow {
   readonly name: string
+  /** The key of a shared map that the name stands for, if the two differ. */
+  readonly key: string | undefined
   /** Undefined if it may not be read. */
   readonly children: number | undefined
   readonly owner: string | undefined
@@ -237,16 +253,20 @@ export interface QueueView {
   readonly inProgress: number
   readonly delayed: number
   readonly dead: number
+  /** Undefined unless the queue is paused. */
+  readonly pausedAt: number | undefined
+  /** The zxids of the counts. A change that names one leaves the later items or dead letters alone. */
+  readonly upTo: { readonly items: string; readonly letters: string }
 }
 
 export interface LetterView {
   readonly id: string
-  /** The znode of the item, and the start of its value. */
+  /** The znode of the item, and the start of its value. An item that is deleted or unreadable has none. */
   readonly path: string
-  readonly value: string
+  readonly value: string | undefined
   readonly reason: string
   readonly taker: string
-  readonly deliveries: number
+  readonly deliveries: number | undefined
   readonly since: number
 }
 
@@ -266,13 +286,21 @@ export interface LimitView {
   readonly busiest: readonly { readonly key: string; readonly path: string; readonly used: number }[]
 }
 
+/** The answer to a change that has taken effect. */
+export interface Changed {
+  readonly path: string
+  /** Why the store may lack it. */
+  readonly warning: string | undefined
+}
+
 /** By the name in `-/api/NAME`. */
 export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | 'watches' | 'serviceNames' | 'work'> {
   readonly ensemble: EnsembleView
   readonly activity: ActivityView
   readonly elections: ElectionsView
   readonly services: Rows<ServiceView>
-  readonly settings: Rows<ConsumerRow>
+  /** `missing` has the paths of settings that have no znode yet. */
+  readonly settings: Rows<ConsumerRow> & { readonly missing: readonly string[] }
   readonly locks: Rows<LockView>
   readonly schedules: Rows<ScheduleView>
   readonly queues: Rows<QueueView>

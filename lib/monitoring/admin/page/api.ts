@@ -1,18 +1,21 @@
 /** The requests of the page, all to its own origin. The token stays in this tab's session storage. */
 
 import type { Verdict } from '../../../model/messages/consumers.js'
-import type { Answers, Failure } from './answers.js'
-import { showWarning } from './dialog.js'
+import type { Answers, Changed, Failure } from './answers.js'
 import type { Parameters } from './route.js'
 
 const KEY = `vivarium token ${location.pathname}`
 
 class Failed extends Error implements Failure {
   readonly code: string
+  readonly isInDoubt: Failure['isInDoubt']
+  readonly verdict: Failure['verdict']
 
-  constructor({ code, message }: Failure) {
+  constructor({ code, message, isInDoubt, verdict }: Failure) {
     super(message)
     this.code = code
+    this.isInDoubt = isInDoubt
+    this.verdict = verdict
   }
 }
 
@@ -33,40 +36,72 @@ export function takeTokenFromLink(): void {
   history.replaceState(null, '', '#/members')
 }
 
+/** The server gives up on the ensemble sooner, and says why. */
+const READ_MS = 25_000
+const CHECK_MS = 8000
+const CHANGE_MS = 60_000
+
 /** @throws Failed */
-async function request(name: string, parameters: Parameters, init: RequestInit = {}): Promise<Response> {
+async function request(name: string, parameters: Parameters, init: RequestInit): Promise<Response> {
   const headers = { authorization: `Bearer ${sessionStorage.getItem(KEY)}` }
-  const response = await fetch(`-/api/${name}?${new URLSearchParams(parameters)}`, { ...init, headers }).catch(() => {
-    const doubt = init.method === 'POST' && name !== 'check' ? ' The change may have taken effect.' : ''
-    throw new Failed({ code: 'NO_ANSWER', message: `The server of this page does not answer.${doubt}` })
-  })
+  const response = await fetch(`-/api/${name}?${new URLSearchParams(parameters)}`, { ...init, headers }).catch(noAnswer)
   if (response.ok) return response
-  const fallback = { code: `HTTP ${response.status}`, message: response.statusText }
-  // An error from a proxy or a framework may have another format.
-  throw new Failed({ ...fallback, ...(await response.json().catch(() => ({}))) })
+  const failure = await response.json().catch(() => undefined)
+  if (typeof failure?.code === 'string' && typeof failure.message === 'string') throw new Failed(failure)
+  // This error is from a proxy or a framework. A proxy may have passed the request on.
+  const message = `${response.statusText || 'The request has failed'}.`
+  throw new Failed({
+    code: `HTTP ${response.status}`,
+    message,
+    isInDoubt: response.status >= 500 || response.status === 408,
+  })
 }
 
-export async function read<Name extends keyof Answers>(name: Name, parameters: Parameters): Promise<Answers[Name]> {
-  return (await request(name, parameters)).json()
+function noAnswer(): never {
+  throw new Failed({ code: 'NO_ANSWER', message: 'The server of this page does not answer.', isInDoubt: true })
 }
 
-type Change = 'set' | 'create' | 'delete' | 'restore' | 'put-back' | 'put-back-all' | 'discard'
+/** @param base64 makes it a POST. */
+async function answerTo<T>(name: string, parameters: Parameters, limitMs: number, base64?: string): Promise<T> {
+  const init = { signal: AbortSignal.timeout(limitMs), ...(base64 !== undefined && { method: 'POST', body: base64 }) }
+  return (await request(name, parameters, init)).json().catch(noAnswer)
+}
 
-export async function change(name: Change, parameters: Parameters, base64 = ''): Promise<void> {
-  const { warning } = await (await request(name, parameters, { method: 'POST', body: base64 })).json()
-  if (warning !== undefined) await showWarning('The store may lack this change', warning)
+export function read<Name extends keyof Answers>(name: Name, parameters: Parameters): Promise<Answers[Name]> {
+  return answerTo(name, parameters, READ_MS)
+}
+
+/** One write of the page (changes.ts). */
+export interface Change {
+  readonly name:
+    | 'set'
+    | 'create'
+    | 'delete'
+    | 'restore'
+    | 'put-back'
+    | 'put-back-all'
+    | 'discard'
+    | 'pause'
+    | 'resume'
+    | 'purge'
+  readonly parameters: Parameters & { readonly path: string }
+  readonly base64?: string
+}
+
+/** Only writer.ts calls it. */
+export function send({ name, parameters, base64 = '' }: Change, more: Parameters): Promise<Changed> {
+  return answerTo(name, { ...parameters, ...more }, CHANGE_MS, base64)
 }
 
 /** Asks the instances that follow `path` about a value. A check that fails counts as unanswered. */
-export async function check(path: string, base64: string): Promise<Verdict> {
-  try {
-    return await (await request('check', { path }, { method: 'POST', body: base64 })).json()
-  } catch (error) {
-    return { refusals: [], unanswered: [(error as Failure).message], unused: [], warnings: [] }
-  }
+export function check(path: string, base64: string): Promise<Verdict> {
+  return answerTo<Verdict>('check', { path }, CHECK_MS, base64).catch(({ message }: Failure) => {
+    return { refusals: [], unanswered: [message], unused: [], warnings: [] }
+  })
 }
 
-const RETRY_MS = 1500
+/** How long the page waits before it repeats a request that has failed. */
+export const RETRY_MS = 1500
 /** The server sends something every 3 s. */
 const SILENCE_MS = 8000
 

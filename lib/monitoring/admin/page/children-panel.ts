@@ -40,8 +40,12 @@ export function childrenPanel(path: string) {
 
 function rowsOf(parent: string, children: ChildrenView | undefined): Content {
   if (children === undefined) return soft('The ACL does not let this page list them.')
-  const rows = children.rows.map(({ name, stat, preview }) => [
-    [pathLink(childPath(parent, name), name), stat?.owner !== undefined && [' ', badge('info', 'ephemeral')]],
+  const rows = children.rows.map(({ name, key, stat, preview }) => [
+    [
+      pathLink(childPath(parent, name), name),
+      stat?.owner !== undefined && [' ', badge('info', 'ephemeral')],
+      key !== undefined && soft('key ', typed(key)),
+    ],
     preview === undefined ? NONE : typed(preview),
     count(stat?.numChildren),
     stat === undefined ? NONE : size(stat.dataLength),

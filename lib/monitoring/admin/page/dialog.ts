@@ -1,50 +1,50 @@
-/** A modal dialog that asks before a change. It stays open and shows the reason if the change is refused. */
-import type { Failure } from './answers.js'
-import { button, type Content, form, h, replace } from './dom.js'
-import { failureNote, note } from './widgets.js'
+/** Modal dialogs that ask before a change. One stays open while its change is in flight, and if that fails. */
+import type { Change } from './api.js'
+import { button, type Content, form, h } from './dom.js'
+import { toBase64 } from './value-forms.js'
+import { announce, soft, typed } from './widgets.js'
+import { type Write, Writer } from './writer.js'
 
-/** @param act makes the change. @param done runs after the dialog has closed and given the focus back. */
-export function showDialog<T>(
-  title: Content,
-  content: Content,
-  verb: string,
-  act: () => Promise<T>,
-  done: (result: T) => void,
-): void {
-  const alert = h('div', { role: 'alert' })
-  const confirm = h('button', { class: 'primary' }, verb)
-  const submit = async (): Promise<void> => {
-    confirm.disabled = true
-    try {
-      const result = await act()
-      dialog.close()
-      done(result)
-    } catch (error) {
-      replace(alert, failureNote(error as Failure))
-      confirm.disabled = false
-      confirm.focus()
-    }
-  }
-  const cancel = button('Cancel', () => dialog.close(), { class: 'push' })
-  const buttons = h('div', { class: 'row' }, cancel, confirm)
-  const fields = form(submit, { class: 'stack' }, h('h2', { id: 'asked' }, title), content, alert, buttons)
+/** `write.done` runs after the dialog has closed and given the focus back. */
+export function showDialog(title: Content, content: Content, write: Write): void {
+  const fields = form(() => writer.submit(), { class: 'stack' }, h('h2', { id: 'asked' }, title), content)
   const dialog = h('dialog', { class: 'card', 'aria-labelledby': 'asked' }, fields)
-  dialog.addEventListener('close', () => dialog.remove())
+  const done = (): void => {
+    dialog.close()
+    write.done()
+  }
+  const writer: Writer = new Writer(fields, { ...write, done })
+  const cancel = button('Cancel', () => dialog.close(), { class: 'push' })
+  fields.append(writer.element, h('div', { class: 'row' }, cancel, writer.button))
+  dialog.addEventListener('cancel', event => writer.isBusy && event.preventDefault())
+  // A browser lets the second Escape close a dialog in any case.
+  dialog.addEventListener('close', () => (writer.isBusy ? dialog.showModal() : dialog.remove()))
   document.body.append(dialog)
   dialog.showModal()
 }
 
-/** Resolves when the operator has closed it. */
-export async function showWarning(title: string, text: string): Promise<void> {
-  const buttons = h(
-    'div',
-    { class: 'row' },
-    button('Close', () => dialog.close(), { class: 'push' }),
-  )
-  const content = h('div', { class: 'stack' }, note('warn', title, text), buttons)
-  const dialog: HTMLDialogElement = h('dialog', { class: 'card', role: 'alertdialog', 'aria-label': title }, content)
-  document.body.append(dialog)
-  dialog.showModal()
-  await new Promise(resolve => dialog.addEventListener('close', resolve))
-  dialog.remove()
+/** @param place the parameters of the change, with the path of the znode. */
+export function showNewZnodeDialog(
+  title: Content,
+  fields: Content,
+  place: () => Change['parameters'],
+  done?: () => void,
+): void {
+  const value = h('textarea', { rows: 5, spellcheck: 'false', autocapitalize: 'off' })
+  const about = soft('It is persistent, and gets the ACL of its parent.')
+  showDialog(title, [fields, h('label', {}, 'Value as text', value), about], {
+    verb: 'Create',
+    progress: 'Saving…',
+    change: () => ({ name: 'create', parameters: place(), base64: toBase64(new TextEncoder().encode(value.value)) }),
+    done() {
+      announce(`Created ${place().path}.`)
+      done?.()
+    },
+  })
+}
+
+/** For a path that has no znode. Its parents may be missing too. */
+export function showFirstValueDialog(path: string): void {
+  const hint = soft('Settings take a JSON object with the keys that are to differ from their defaults.')
+  showNewZnodeDialog(['First value of ', typed(path)], hint, () => ({ path, parents: 'true' }))
 }

@@ -21,6 +21,7 @@ const looks = new Map<string, readonly [Tone, string]>([
   ['observing', ['plain', 'observes']],
   ['looking', ['warn', 'has no leader']],
   ['unreachable', ['bad', 'unreachable']],
+  ['crashed', ['bad', 'ended without a stop']],
 ])
 const lookOf = (role: string) => looks.get(role) ?? (['plain', role] as const)
 
@@ -31,7 +32,7 @@ export function electionsScreen(): Screen {
     { 'aria-label': 'Span of time', class: 'push' },
     ...[...spans.keys()].map(name => h('option', {}, name)),
   )
-  const legend = [...looks.values()].map(([tone, words]) => swatch(tone, words))
+  const legend = [...looks].flatMap(([role, [tone, words]]) => (role === 'crashed' ? [] : swatch(tone, words)))
   let shown: ElectionsView | undefined
   const draw = () => shown !== undefined && update(lanes, lanesOf(shown, spans.get(span.value)!))
   span.addEventListener('change', draw)

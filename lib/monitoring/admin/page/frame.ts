@@ -1,7 +1,7 @@
 /** The frame around every screen: the ensemble's state, the tabs, the theme, and whether the page is live. */
 import type { EnsembleView, Failure } from './answers.js'
 import { button, form, h, replace, update } from './dom.js'
-import { announce, announcer, badge, card, failureNote, heading, soft, typed } from './widgets.js'
+import { announce, announcer, badge, card, failureNote, heading, soft, time, typed } from './widgets.js'
 
 const THEME_KEY = 'vivarium theme'
 /** The name of an ensemble that was given none. */
@@ -26,6 +26,9 @@ export class Frame {
   readonly #failures = h('div', { class: 'stack', role: 'alert' })
   readonly #screen = h('div', {})
   readonly #failed = new Map<string, Failure>()
+  readonly #stale = h('div', {})
+  #ensemble: EnsembleView | undefined
+  #workProblems = 0
   #said: string | undefined
 
   constructor(togglePause: () => void, signOut: () => void) {
@@ -34,7 +37,7 @@ export class Frame {
     const tools = [this.#liveness, this.#pause, themeChoice(), button('Sign out', signOut)]
     const top = h('div', { class: 'bar top' }, brand, this.#state, h('div', { class: 'row push' }, tools))
     const skip = button('Skip to content', () => this.focus(), { class: 'skip' })
-    const main = h('main', { class: 'stack' }, this.#failures, this.#screen, announcer)
+    const main = h('main', { class: 'stack' }, this.#failures, this.#stale, this.#screen, announcer)
     replace(document.body, h('header', {}, skip, top, this.#tabs), main)
   }
 
@@ -53,8 +56,21 @@ export class Frame {
     scrollTo(0, 0)
   }
 
-  showEnsemble({ name, verdict, leader, readOnly }: EnsembleView): void {
-    const [tone, words] = verdicts[verdict]
+  showEnsemble(ensemble: EnsembleView): void {
+    this.#ensemble = ensemble
+    this.#drawState()
+  }
+
+  /** The problems of queues and schedules count as they do in the overview. */
+  showWorkProblems(count: number): void {
+    this.#workProblems = count
+    this.#drawState()
+  }
+
+  #drawState(): void {
+    if (this.#ensemble === undefined) return
+    const { name, verdict, leader, readOnly } = this.#ensemble
+    const [tone, words] = verdicts[verdict === 'healthy' && this.#workProblems > 0 ? 'degraded' : verdict]
     const named = name !== undefined && name !== DEFAULT_NAME && typed(name)
     update(this.#state, named, badge(tone, words), readOnly && badge('plain', 'Read-only'))
     document.body.classList.toggle('read-only', readOnly)
@@ -67,8 +83,13 @@ export class Frame {
     update(this.#liveness, badge(state === 'Live' ? 'info' : state === 'Paused' ? 'plain' : 'bad', state))
     document.body.classList.toggle('live', state === 'Live')
     this.#pause.textContent = state === 'Paused' ? 'Resume' : 'Pause'
+    this.#screen.classList.toggle('stale', state !== 'Live')
+    if (state === 'Live') return update(this.#stale)
+    if (!this.#stale.hasChildNodes())
+      update(this.#stale, soft('This screen has not been updated since ', time(Date.now()), '.'))
     // Without a connection, the last verdict would mislead.
-    if (state === 'Out of date') update(this.#state, badge('plain', 'State unknown'))
+    this.#ensemble = undefined
+    update(this.#state, badge('plain', 'State unknown'))
   }
 
   /** @param failure undefined if `about` works again. */

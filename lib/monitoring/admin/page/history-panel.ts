@@ -1,13 +1,13 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
 import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.js'
-import { change, read } from './api.js'
+import { RETRY_MS, read } from './api.js'
 import { showDialog } from './dialog.js'
 import { action, button, type Content, h, onAction, replace, update } from './dom.js'
 import { differenceOf, linesOf } from './value-editor.js'
 import { fromBase64, textOf } from './value-forms.js'
-import { announce, badge, card, failureNote, soft, table, time, typed } from './widgets.js'
+import { announce, badge, card, count, failureNote, soft, table, time, typed } from './widgets.js'
 
-const [SHOWN_FIRST, SHOWN_MAX] = [10, 200]
+const [SHOWN_FIRST, SHOWN_MAX] = [10, 10_000]
 
 export class HistoryPanel {
   readonly element: HTMLElement
@@ -49,16 +49,21 @@ export class HistoryPanel {
   async #load(): Promise<void> {
     const wanted = this.#newest
     const view = await read('history', { path: this.#path, limit: `${this.#limit}` }).catch(failure => {
-      // The next event of the stream tries again.
-      this.#newest = undefined
+      if (wanted === this.#newest) {
+        this.#newest = undefined
+        setTimeout(() => this.element.checkVisibility() && this.#newest === undefined && this.follow(wanted!), RETRY_MS)
+        update(this.#list)
+      }
       throw failure
     })
     if (wanted !== this.#newest) return
     this.#rows = view.rows
-    this.#more.hidden = !view.hasMore
+    const isAtLimit = view.hasMore && this.#limit === SHOWN_MAX
+    this.#more.hidden = !view.hasMore || isAtLimit
     const hasEarlier = view.kept ? view.rows.length > 1 : typeof wanted === 'object' && wanted.version > 0
     this.element.hidden = !hasEarlier
-    update(this.#list, this.#tableOf(view))
+    const rest = isAtLimit && soft(`These are the last ${count(SHOWN_MAX)} changes, the most that a member returns.`)
+    update(this.#list, this.#tableOf(view), rest)
   }
 
   #showMore(): void {
@@ -109,11 +114,15 @@ export class HistoryPanel {
     const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
     const content = [h('p', {}, `This ${effect}, with these changes.`), changesOf(current, await this.#valueAt(row))]
     const seen = current && { version: `${current.version}`, mzxid: current.mzxid }
-    const act = () => change('restore', { path, zxid: row.zxid, ...seen })
-    showDialog(`Go back to the value of version ${version}?`, content, 'Write this value', act, () => {
-      announce(`${path} has the value of version ${version} again.`)
-      replace(this.#compared)
-      this.#title.focus()
+    showDialog(`Go back to the value of version ${version}?`, content, {
+      verb: 'Write this value',
+      progress: 'Saving…',
+      change: () => ({ name: 'restore', parameters: { path, zxid: row.zxid, ...seen } }),
+      done: () => {
+        announce(`${path} has the value of version ${version} again.`)
+        replace(this.#compared)
+        this.#title.focus()
+      },
     })
   }
 }

@@ -3,6 +3,7 @@
  * A paused or hidden page holds no stream, since a browser has only six connections for one server.
  */
 
+import type { InspectedWork } from '../../../model/messages/inspection.js'
 import type { Failure } from './answers.js'
 import { hasToken, keepToken, listen, takeTokenFromLink } from './api.js'
 import { electionsScreen } from './elections-screen.js'
@@ -14,6 +15,7 @@ import { limitsScreen, locksScreen, schedulesScreen, servicesScreen } from './re
 import { currentRoute, hrefOf, type Screen, type Update } from './route.js'
 import { settingsScreen } from './settings-screen.js'
 import { treeScreen } from './tree-screen.js'
+import { discardDrafts } from './value-panel.js'
 import { refreshTimes } from './widgets.js'
 
 const screens = new Map<string, readonly [title: string, make: () => Screen]>([
@@ -77,12 +79,19 @@ function connect(): void {
   const [around, { screen }] = [frame, shown]
   around.clearFailures()
   const ofRoute = Object.fromEntries(currentRoute().query)
-  const parameters = { path: '/', ...ofRoute, ...screen.parameters?.(), view: screen.views.join() }
+  const parameters = {
+    path: '/',
+    ...ofRoute,
+    ...screen.parameters?.(),
+    view: [...new Set([...screen.views, 'work'])].join(),
+  }
   stopListening = listen(parameters, {
     event(name, view) {
       const { failure } = view as { readonly failure?: Failure }
       around.showLiveness('Live')
       around.showFailure('live', undefined)
+      if (name === 'work') around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : 0)
+      if (name === 'work' && !screen.views.includes(name)) return
       const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
       around.showFailure(name, isShownByScreen ? undefined : failure)
       if (failure !== undefined) return
@@ -92,6 +101,7 @@ function connect(): void {
     },
     lost(failure) {
       if (failure.code === 'BAD_TOKEN') return signOut(true)
+      screen.lost?.()
       around.showLiveness('Out of date')
       around.showFailure('live', failure)
     },
@@ -106,6 +116,8 @@ function togglePause(): void {
 function signOut(wasRefused: boolean): void {
   stopListening?.()
   keepToken(undefined)
+  // A server that restarts may have a new token. The operator then signs in again, and wants the draft.
+  if (!wasRefused) discardDrafts()
   frame = undefined
   shown = undefined
   tree = undefined

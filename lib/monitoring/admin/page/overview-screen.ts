@@ -1,7 +1,7 @@
 /** The overview: whether all is well, what one more failure would do, and the same facts about each member. */
 
 import type { InspectedWork, WorkProblem } from '../../../model/messages/inspection.js'
-import type { EnsembleView, MemberView, Problem } from './answers.js'
+import type { CrashView, EnsembleView, MemberView, Problem } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.js'
 import { hrefOf, type Screen } from './route.js'
@@ -18,6 +18,7 @@ import {
   relativeTime,
   soft,
   type Tone,
+  time,
   typed,
 } from './widgets.js'
 
@@ -31,11 +32,21 @@ export function overviewScreen(): Screen {
   const drawVerdict = (): void => {
     if (ensemble === undefined) return
     const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work?.problems.total ?? 0), riskCard(ensemble))
-    update(verdict, cards, ensemble.members.map(problemNotes), ensemble.verdict !== 'down' && work && workCard(work))
+    update(
+      verdict,
+      cards,
+      ensemble.members.map(problemNotes),
+      crashNote(ensemble.crashes),
+      ensemble.verdict !== 'down' && work && workCard(work),
+    )
   }
   return {
     element: h('div', { class: 'stack' }, title, verdict, h('div', { class: 'pictures' }, picture, charts), members),
     views: ['activity', 'work'],
+    lost() {
+      ensemble = undefined
+      update(verdict, verdictCard('plain', 'Now', 'Unknown', 'This page has no connection to its server.'))
+    },
     fail(name) {
       if (name !== 'work') return false
       work = undefined
@@ -64,7 +75,7 @@ function verdictCard(tone: Tone, question: string, answer: string, detail: strin
   return h('section', { class: `card verdict ${tone}` }, content)
 }
 
-function stateCard({ verdict, leader, members }: EnsembleView, workProblems: number): Content {
+function stateCard({ verdict, leader, members, crashes }: EnsembleView, workProblems: number): Content {
   if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
   const leads = leader === undefined ? '' : `${leader} leads. `
   const unhealthy = members.filter(({ problems }) => problems.length > 0)
@@ -72,6 +83,14 @@ function stateCard({ verdict, leader, members }: EnsembleView, workProblems: num
     const have = unhealthy.length === 1 ? `${unhealthy[0]!.name} has` : `${unhealthy.length} members have`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
   }
+  const crash = crashes.find(({ isRecent }) => isRecent)
+  if (crash !== undefined)
+    return verdictCard(
+      'warn',
+      'Now',
+      'Serving, but needs attention',
+      `${leads}Member ${crash.id} has ended without a stop.`,
+    )
   if (workProblems > 0) {
     const detail = `${leads}Queues and schedules have ${counted(workProblems, 'problem')}.`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', detail)
@@ -109,6 +128,17 @@ function problemNotes({ name, problems }: MemberView): Content {
   })
 }
 
+function crashNote(crashes: readonly CrashView[]): Content {
+  if (crashes.length === 0) return undefined
+  const lines = crashes.map(({ id, at, service, address, host }) => {
+    const names = typed([service, host, address].filter(name => name !== undefined).join(', '))
+    return h('p', {}, `Member ${id} (`, names, ') ended without a stop at ', time(at), ', ', relativeTime(at), '.')
+  })
+  const next = "Read that process's log and exit code. It has crashed, was killed, or was frozen or cut off for long."
+  const tone = crashes.some(({ isRecent }) => isRecent) ? 'warn' : 'plain'
+  return note(tone, 'Crashes of the last day', lines, h('p', {}, h('b', {}, 'What to do: '), next))
+}
+
 /** The totals of queues and schedules, and each problem with a link to its screen. */
 function workCard({ queues, schedules, waiting, running, dead, problems }: InspectedWork): Content {
   const { rows, total, partial } = problems
@@ -131,6 +161,14 @@ function describe(problem: WorkProblem): readonly [href: string, title: string, 
   switch (problem.kind) {
     case 'dead-letters':
       return [hrefOf('queues', { path }), 'dead letters', `has given up on ${counted(problem.count, 'item')}.`]
+    case 'paused': {
+      const detail = [
+        'was paused ',
+        relativeTime(problem.since),
+        `, and has ${counted(problem.count, 'waiting item')}.`,
+      ]
+      return [hrefOf('queues', { filter: path }), 'paused', detail]
+    }
     case 'backlog': {
       const detail = [
         `has ${counted(problem.count, 'waiting item')}. The oldest is from `,

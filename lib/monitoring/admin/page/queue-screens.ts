@@ -1,8 +1,8 @@
-/** The queues with their depth, and the dead letters of one queue, which can be put back or discarded. */
-import type { Failure, LettersView, LetterView, QueueView } from './answers.js'
-import { change } from './api.js'
+/** The queues with their depth and their controls, and the dead letters of one queue. */
+import type { LettersView, LetterView, QueueView } from './answers.js'
+import type { Change } from './api.js'
 import { showDialog } from './dialog.js'
-import { action, button, type Content, h, onAction, update } from './dom.js'
+import { action, button, type Content, h, onAction, replace, update } from './dom.js'
 import { listScreen } from './list-screen.js'
 import { found } from './recipe-screens.js'
 import { currentRoute, hrefOf, type Screen } from './route.js'
@@ -12,7 +12,6 @@ import {
   card,
   count,
   counted,
-  failureNote,
   figures,
   heading,
   pager,
@@ -22,71 +21,129 @@ import {
   table,
   typed,
 } from './widgets.js'
-
-/** The server puts back this many letters for one request. */
-const LETTERS_MAX = 1000
+import { type Write, Writer } from './writer.js'
 
 export function queuesScreen(): Screen {
   const path = currentRoute().query.get('path')
   if (path !== null) return lettersScreen(path)
+  let shown: readonly QueueView[] = []
   const example = "await new Queue(zk, '/queues/mails').put(mail)"
-  const headings = ['Queue', '#Waiting', '#In progress', '#Delayed', '#Dead letters']
-  return listScreen('Queues', 'Filter by path', {
-    queues: list => found(list, card(table('Queues', headings, list.rows.map(queueRow))), 'queues', example),
+  const headings = ['Queue', '#Waiting', '#In progress', '#Delayed', '#Dead letters', 'Actions']
+  const screen = listScreen('Queues', 'Filter by path', {
+    queues(list) {
+      shown = list.rows
+      return found(list, card(table('Queues', headings, list.rows.map(queueRow))), 'queues', example)
+    },
   })
+  const content = screen.element.lastElementChild as HTMLElement
+  onAction(
+    content,
+    controlsFor(path => shown.find(queue => queue.path === path)!),
+  )
+  return screen
 }
 
-function queueRow({ path, waiting, inProgress, delayed, dead }: QueueView): Content[] {
+function queueRow(queue: QueueView): Content[] {
+  const { path, waiting, inProgress, delayed, dead } = queue
   const letters = h('a', { href: hrefOf('queues', { path }) }, badge('bad', counted(dead, 'dead letter')))
-  return [pathLink(path), count(waiting), count(inProgress), count(delayed), dead > 0 ? letters : '0']
+  const name = [pathLink(path), pauseOf(queue)]
+  return [name, count(waiting), count(inProgress), count(delayed), dead > 0 ? letters : '0', controlsOf(queue)]
+}
+
+function pauseOf({ pausedAt }: QueueView): Content {
+  return pausedAt !== undefined && h('p', {}, badge('warn', 'paused'), ' ', relativeTime(pausedAt))
+}
+
+function controlsOf({ path, pausedAt, waiting, delayed }: QueueView): Content {
+  const toggle = pausedAt === undefined ? action('Pause queue', 'pause', path) : action('Resume queue', 'resume', path)
+  return h('div', { class: 'actions changes' }, waiting + delayed > 0 && action('Purge', 'purge', path), toggle)
+}
+
+function writeOf(verb: string, progress: string, change: Change, outcome: string): Write {
+  const done = (): void => {
+    announce(outcome)
+    document.querySelector('h1')?.focus()
+  }
+  return { verb, progress, change: () => change, done }
+}
+
+/** The handlers of `controlsOf`. */
+function controlsFor(queueAt: (path: string) => QueueView): Record<string, (path: string) => void> {
+  return {
+    pause(path) {
+      const effect = h('p', {}, 'No worker takes an item until you resume it. Running items finish, and puts go on.')
+      const change = { name: 'pause', parameters: { path } } as const
+      showDialog(['Pause ', typed(path), '?'], effect, writeOf('Pause it', 'Pausing…', change, `${path} is paused.`))
+    },
+    resume(path) {
+      const effect = h('p', {}, `The workers go on, with ${counted(queueAt(path).waiting, 'waiting item')}.`)
+      const change = { name: 'resume', parameters: { path } } as const
+      showDialog(
+        ['Resume ', typed(path), '?'],
+        effect,
+        writeOf('Resume it', 'Resuming…', change, `${path} is resumed.`),
+      )
+    },
+    purge(path) {
+      const { waiting, delayed, upTo } = queueAt(path)
+      const title = [`Delete ${counted(waiting + delayed, 'item')} of `, typed(path), '?']
+      const which = `${count(waiting)} waiting and ${count(delayed)} delayed.`
+      const effect = h('p', {}, `${which} Running items, dead letters and items that are put from now on stay.`)
+      const change = { name: 'purge', parameters: { path, limit: `${waiting + delayed}`, upTo: upTo.items } } as const
+      showDialog(title, effect, writeOf('Delete them', 'Deleting…', change, 'The items are deleted.'))
+    },
+  }
 }
 
 function lettersScreen(path: string): Screen {
   let shown: LettersView | undefined
-  const [depth, list, alert, pages] = [h('div', {}), h('div', {}), h('div', { role: 'alert' }), pager()]
+  const [depth, list, progress, pages] = [h('div', {}), h('div', {}), h('div', {}), pager()]
   const title = heading('Dead letters of ')
   title.append(typed(path))
-  const done = (words: string) => (): void => {
-    announce(words)
-    title.focus()
-  }
 
   const putBackAll = (): void => {
-    const total = shown?.total ?? 0
-    const letters = total > LETTERS_MAX ? `the first ${count(LETTERS_MAX)} dead letters` : counted(total, 'dead letter')
+    const { dead, upTo } = shown!.queue!
     const effect = h('p', {}, 'They join the end of the queue, and are delivered again.')
-    const act = () => change('put-back-all', { path })
-    showDialog(`Put back ${letters}?`, effect, 'Put them back', act, done('The letters are put back.'))
+    const change = { name: 'put-back-all', parameters: { path, limit: `${dead}`, upTo: upTo.letters } } as const
+    const write = writeOf('Put them back', 'Putting back…', change, 'The letters are put back.')
+    showDialog(`Put back ${counted(dead, 'dead letter')}?`, effect, write)
   }
   const discard = (id: string): void => {
     const { value = '' } = shown?.rows.find(letter => letter.id === id) ?? {}
-    const effect = [h('pre', {}, value), h('p', {}, 'This deletes the item. It is not delivered again.')]
-    const act = () => change('discard', { path, id })
-    showDialog('Discard this dead letter?', effect, 'Discard it', act, done('The letter is discarded.'))
-  }
-  const putBack = (id: string): void => {
-    update(alert)
-    change('put-back', { path, id }).then(done('The letter is put back.'), (failure: Failure) =>
-      update(alert, failureNote(failure)),
+    const effect = [
+      value !== '' && h('pre', {}, value),
+      h('p', {}, 'This deletes the item. It is not delivered again.'),
+    ]
+    const change = { name: 'discard', parameters: { path, id } } as const
+    showDialog(
+      'Discard this dead letter?',
+      effect,
+      writeOf('Discard it', 'Discarding…', change, 'The letter is discarded.'),
     )
   }
+  const putBack = (id: string): void => {
+    const change = { name: 'put-back', parameters: { path, id } } as const
+    const writer = new Writer(progress, writeOf('Put back', 'Putting back…', change, 'The letter is put back.'))
+    replace(progress, writer.element)
+    // The live updates of the list would enable its buttons again.
+    list.inert = true
+    void writer.submit().then(() => (list.inert = false))
+  }
   onAction(list, { putBack, discard })
+  onAction(
+    depth,
+    controlsFor(() => shown!.queue!),
+  )
 
   const all = button('Put back all', putBackAll, { class: 'push primary changes', hidden: true })
+  const top = h('div', { class: 'row' }, title, all)
   return {
-    element: h(
-      'div',
-      { class: 'stack' },
-      h('div', { class: 'row' }, title, all),
-      alert,
-      depth,
-      card(list, pages.element),
-    ),
+    element: h('div', { class: 'stack' }, top, depth, card(list, pages.element, progress)),
     views: ['letters'],
     show({ name, view }) {
       if (name !== 'letters') return
       shown = view
-      all.hidden = view.total === 0
+      all.hidden = !view.queue?.dead
       const headings = ['Item', 'Why it failed', 'When', '#Deliveries', 'Actions']
       const none = soft(
         view.queue === undefined ? 'There is no queue at this path.' : 'This queue has no dead letters.',
@@ -95,20 +152,29 @@ function lettersScreen(path: string): Screen {
       update(list, view.rows.length > 0 ? table('Dead letters', headings, view.rows.map(letterRow)) : none)
       pages.show(view)
     },
-    fail: name => name === 'letters' && update(list),
+    fail(name) {
+      if (name !== 'letters') return
+      all.hidden = true
+      for (const part of [depth, list]) update(part)
+    },
   }
 }
 
-function figuresOf({ waiting, inProgress, delayed, dead }: QueueView): Content {
-  return card(figures({ Waiting: waiting, 'In progress': inProgress, Delayed: delayed, 'Dead letters': dead }))
+function figuresOf(queue: QueueView): Content {
+  const { waiting, inProgress, delayed, dead } = queue
+  return card(
+    figures({ Waiting: waiting, 'In progress': inProgress, Delayed: delayed, 'Dead letters': dead }),
+    h('div', { class: 'row' }, pauseOf(queue), h('div', { class: 'push' }, controlsOf(queue))),
+  )
 }
 
 function letterRow({ id, path, value, reason, taker, deliveries, since }: LetterView): Content[] {
+  const putBack = value !== undefined && action('Put back', 'putBack', id)
   return [
-    pathLink(path, value || '(no data)'),
+    value === undefined ? soft('The item is deleted, or unreadable.') : pathLink(path, value || '(no data)'),
     [h('p', { class: 'error' }, typed(reason)), soft('on ', typed(taker))],
     relativeTime(since),
     count(deliveries),
-    h('div', { class: 'actions changes' }, action('Put back', 'putBack', id), action('Discard', 'discard', id)),
+    h('div', { class: 'actions changes' }, putBack, action('Discard', 'discard', id)),
   ]
 }

@@ -28,8 +28,14 @@ const FILTER = 'Filter by path'
 export function found(list: Rows<unknown>, content: Content, things: string, example: string): Content {
   const help = list.partial && soft('To find one that is missing, enter its whole path.')
   if (list.rows.length > 0) return [content, remainder(list, ''), help]
+  const isFiltered = Boolean(currentRoute().query.get('filter')?.trim())
   const hint = [soft('One appears here as soon as a process uses it:'), h('p', {}, h('code', {}, example))]
-  return h('div', { class: 'card stack empty' }, h('h2', {}, `No ${things} found`), help || hint)
+  return h(
+    'div',
+    { class: 'card stack empty' },
+    h('h2', {}, `No ${things} found`),
+    help || (isFiltered ? soft('None matches the filter.') : hint),
+  )
 }
 
 type Shown = Partial<Pick<Answers, 'ensemble' | 'serviceNames' | 'services'>>
@@ -134,7 +140,7 @@ export function locksScreen(): Screen {
     lock.holders.rows[0] && relativeTime(lock.holders.rows[0].since),
     names(lock.waiters, 3),
   ]
-  return listScreen('Leaders and locks', 'Filter by path or session', {
+  return listScreen('Leaders and locks', 'Filter by path, process or session', {
     locks: list => found(list, card(table('Locks', headings, list.rows.map(rowOf))), 'leaders or locks', example),
   })
 }
@@ -214,7 +220,8 @@ function limitCard({ path, limit, windowMs, keys, keysRead, busiest }: LimitView
     rows.length === 0
       ? soft('No tokens are in use.')
       : h('div', { class: 'aligned' }, table(`Busiest keys of ${path}`, ['Key', 'Use', '#Taken', '#Free'], rows)),
-    keysRead < keys && soft(`The busiest of ${count(keysRead)} of the ${count(keys)} keys. `, more),
+    keysRead < keys &&
+      soft(`The page has read ${count(keysRead)} of the ${count(keys)} keys, so a busier one may be missing. `, more),
   )
 }
 

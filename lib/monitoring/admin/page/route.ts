@@ -16,6 +16,8 @@ export interface Screen {
   /** Called first, and when the query changes. */
   go?(query: URLSearchParams): void
   show(update: Update): void
+  /** The stream has ended, so what the screen shows is no longer current. */
+  lost?(): void
   /** Clears this view. The frame shows the failure, unless the result is true. */
   fail?(name: string, failure: Failure): unknown
 }

@@ -1,10 +1,11 @@
 /** The instances that follow each path as settings, flags or a mirror, and what they make of it. */
 import type { ConsumerRow, SettingKey } from '../../../model/messages/consumers.js'
 import type { Answers } from './answers.js'
-import { type Content, h } from './dom.js'
+import { showFirstValueDialog } from './dialog.js'
+import { action, type Content, h, onAction } from './dom.js'
 import { listScreen } from './list-screen.js'
 import type { Screen } from './route.js'
-import { badge, card, NONE, pathLink, remainder, type Tone, table, typed } from './widgets.js'
+import { badge, card, NONE, pathLink, remainder, soft, type Tone, table, typed } from './widgets.js'
 
 const HEADINGS = ['Service', 'Instance', 'Release', 'Version', 'State', 'Notes']
 const tones: Record<ConsumerRow['state'], Tone> = {
@@ -16,7 +17,9 @@ const tones: Record<ConsumerRow['state'], Tone> = {
 }
 
 export function settingsScreen(): Screen {
-  return listScreen('Settings', 'Filter by path, service or instance', { settings })
+  const screen = listScreen('Settings', 'Filter by path, service or instance', { settings })
+  onAction(screen.element, { create: showFirstValueDialog })
+  return screen
 }
 
 function settings(list: Answers['settings']): Content {
@@ -25,11 +28,17 @@ function settings(list: Answers['settings']): Content {
     const rows = list.rows.filter(row => row.path === path)
     return card(
       h('h2', {}, path === undefined ? title : pathLink(path)),
+      path !== undefined && list.missing.includes(path) && firstValueOffer(path),
       table(title, HEADINGS, rows.map(cellsOf)),
       keysOf(rows),
     )
   })
   return [cards, remainder(list, 'No instance follows such a path with settings, flags or a mirror.')]
+}
+
+function firstValueOffer(path: string): Content {
+  const offer = h('span', { class: 'push changes' }, action('Set a first value', 'create', path))
+  return h('div', { class: 'row' }, soft('This znode does not exist, so the defaults and variables apply.'), offer)
 }
 
 function cellsOf({ service, instance, release, version, state, notes }: ConsumerRow): Content[] {

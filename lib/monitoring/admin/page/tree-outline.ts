@@ -195,10 +195,10 @@ export class TreeOutline {
   }
 }
 
-function labelOf({ name, children, owner }: BranchRow): Content {
+function labelOf({ name, key = name, children, owner }: BranchRow): Content {
   const annotation =
     children === undefined ? 'no access' : owner !== undefined ? 'ephemeral' : children > 0 && count(children)
   const spoken =
     annotation && children ? h('span', { class: 'spoken' }, children === 1 ? ' child' : ' children') : undefined
-  return [typed(name), annotation && h('span', { class: 'annotation' }, ' ', annotation, spoken)]
+  return [typed(key), annotation && h('span', { class: 'annotation' }, ' ', annotation, spoken)]
 }

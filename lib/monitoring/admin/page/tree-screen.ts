@@ -1,20 +1,19 @@
 /** The tree at the left, and at the right the selected znode: its value, history, children, lock and stat. */
 import type { Failure, TreeView } from './answers.js'
-import { change } from './api.js'
 import { childrenPanel } from './children-panel.js'
-import { showDialog } from './dialog.js'
+import { showDialog, showFirstValueDialog, showNewZnodeDialog } from './dialog.js'
 import { button, type Content, form, h, replace, update } from './dom.js'
 import { HistoryPanel } from './history-panel.js'
 import { clientOf } from './list-screen.js'
 import { lockCard } from './recipe-screens.js'
 import { hrefOf, type Screen } from './route.js'
 import { TreeOutline } from './tree-outline.js'
-import { toBase64 } from './value-forms.js'
 import { ValuePanel } from './value-panel.js'
 import {
   announce,
   card,
   childPath,
+  counted,
   facts,
   failureNote,
   heading,
@@ -24,6 +23,7 @@ import {
   time,
   typed,
 } from './widgets.js'
+import { showWarning } from './writer.js'
 
 /** @param reconnect called when the parameters have changed. */
 export function treeScreen(reconnect: () => void): Screen {
@@ -63,10 +63,14 @@ function znodePanels(path: string) {
   const create = button('New child', () => showCreateDialog(path), { class: 'changes' })
   const remove = button('Delete', () => shown && showDeleteDialog(shown), { class: 'danger changes' })
   const tools = h('div', { class: 'row push' }, create, remove)
+  const first = button('Set a first value', () => showFirstValueDialog(path), {
+    class: 'primary push changes',
+    hidden: true,
+  })
   const stat = card(h('h2', {}, 'Details'), about)
   const present = [tools, value.element, children.element, stat]
   for (const each of present) each.hidden = true
-  const top = h('div', { class: 'row' }, crumbs(path), tools)
+  const top = h('div', { class: 'row' }, crumbs(path), tools, first)
   return {
     path,
     element: h('div', { class: 'stack' }, top, alert, lock, value.element, children.element, history.element, stat),
@@ -75,7 +79,8 @@ function znodePanels(path: string) {
       shown = view
       for (const each of present) each.hidden = false
       create.hidden = view.stat.owner !== undefined
-      remove.hidden = path === '/' || view.stat.numChildren > 0
+      remove.hidden = path === '/'
+      first.hidden = true
       children.show(view)
       value.follow(view.stat.mzxid)
       history.follow(view.stat)
@@ -88,7 +93,8 @@ function znodePanels(path: string) {
       // A draft outlives an election, and the deletion of its znode.
       for (const each of present) each.hidden = each !== value.element || !value.isEditing
       if (failure.code === 'NO_NODE') history.follow('deleted')
-      const isOwn = ['NO_NODE', 'NO_AUTH'].includes(failure.code)
+      first.hidden = failure.code !== 'NO_NODE' || value.isEditing
+      const isOwn = ['NO_NODE', 'NO_AUTH', 'BAD_ARGUMENTS'].includes(failure.code)
       update(lock)
       update(alert, isOwn && failureNote(failure))
       return isOwn
@@ -98,7 +104,7 @@ function znodePanels(path: string) {
 
 function pathField(): HTMLElement {
   const input = h('input', { 'aria-label': 'Go to path', placeholder: 'Go to path', autocapitalize: 'off' })
-  const go = () => goTo(`/${input.value.replace(/^\/|\/$/g, '')}`)
+  const go = () => goTo(`/${input.value.trim().replace(/^\/|\/$/g, '')}`)
   return form(go, { class: 'finder' }, input)
 }
 
@@ -130,26 +136,31 @@ function statOf({ stat, acl, owner }: TreeView): Content {
 const goTo = (path: string) => location.assign(hrefOf('tree', { path }))
 
 function showCreateDialog(parent: string): void {
-  const name = h('input', { required: true, autocapitalize: 'off', spellcheck: 'false' })
-  const value = h('textarea', { rows: 5, spellcheck: 'false' })
-  const fields = [h('label', {}, 'Name', name), h('label', {}, 'Value as text', value)]
-  const warning = h('p', { class: 'soft' }, 'It is persistent, and its ACL is open to every client.')
-  const create = async (): Promise<string> => {
-    const path = childPath(parent, name.value)
-    await change('create', { path }, toBase64(new TextEncoder().encode(value.value)))
-    announce(`Created ${path}.`)
-    return path
-  }
-  showDialog(['New child of ', typed(parent)], [fields, warning], 'Create', create, goTo)
+  // White space at either end of a name is invisible, and a slash would name a grandchild.
+  const rule = { pattern: '[^\\s\\/]([^\\/]*[^\\s\\/])?', title: 'A name has no slash, and no space at either end.' }
+  const name = h('input', { required: true, autocapitalize: 'off', spellcheck: 'false', ...rule })
+  const path = () => childPath(parent, name.value)
+  showNewZnodeDialog(
+    ['New child of ', typed(parent)],
+    h('label', {}, 'Name', name),
+    () => ({ path: path() }),
+    () => goTo(path()),
+  )
 }
 
-function showDeleteDialog({ path, stat: { version, mzxid, owner } }: TreeView): void {
-  const owned = owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
-  const warning = h('p', {}, `This deletes version ${version}.`, owned)
-  const remove = async (): Promise<string> => {
-    await change('delete', { path, version: `${version}`, mzxid })
-    announce(`Deleted ${path}.`)
-    return parentPath(path)
+function showDeleteDialog({ path, stat: { version, mzxid, owner, numChildren } }: TreeView): void {
+  if (numChildren > 0) {
+    const why = `It has ${counted(numChildren, 'child', 'children')}. Delete those first, or run vivarium delete -r.`
+    return void showWarning('This znode cannot be deleted.', why)
   }
-  showDialog(['Delete ', typed(path), '?'], warning, 'Delete it', remove, goTo)
+  const owned = owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
+  showDialog(['Delete ', typed(path), '?'], h('p', {}, `This deletes version ${version}.`, owned), {
+    verb: 'Delete it',
+    progress: 'Deleting…',
+    change: () => ({ name: 'delete', parameters: { path, version: `${version}`, mzxid } }),
+    done() {
+      announce(`Deleted ${path}.`)
+      goTo(parentPath(path))
+    },
+  })
 }

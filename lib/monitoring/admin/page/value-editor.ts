@@ -3,15 +3,15 @@
  *
  * - A save names the version that the difference was made against, so it never overwrites an unseen change.
  * - After a conflict the draft stays. The operator sees the other client's change, and decides.
- * - The review asks the instances. A value that fails their check is saved only after the operator has seen why.
+ * - The review already asks the instances, so the operator sees their objections beside the difference.
  */
-import type { Verdict } from '../../../model/messages/consumers.js'
 import type { Failure, ValueView } from './answers.js'
-import { change, check, read } from './api.js'
+import { type Change, read } from './api.js'
 import { button, type Content, h, replace } from './dom.js'
 import { difference } from './line-difference.js'
 import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.js'
-import { count, failureNote, note, soft, typed } from './widgets.js'
+import { count, note, soft } from './widgets.js'
+import { Writer } from './writer.js'
 
 const LINES_SHOWN_MAX = 5000
 
@@ -30,8 +30,9 @@ export class ValueEditor {
   readonly #alert = h('div', { role: 'alert' })
   /** The value that the draft started from, and the one that a save replaces. They differ after a conflict. */
   readonly #origin: ValueView
-  #base: ValueView
-  #isSaving = false
+  /** Undefined once another client has deleted the znode. */
+  #base: ValueView | undefined
+  #writer: Writer | undefined
 
   constructor(path: string, value: ValueView, form: Form, events: EditorEvents) {
     this.#path = path
@@ -44,7 +45,7 @@ export class ValueEditor {
   }
 
   isOvertakenBy(mzxid: string): boolean {
-    return !this.#isSaving && mzxid !== this.#base.mzxid
+    return !this.#writer?.isBusy && mzxid !== this.#base?.mzxid
   }
 
   write(): void {
@@ -69,19 +70,21 @@ export class ValueEditor {
     } catch (error) {
       return replace(this.#alert, note('bad', `This is not valid ${this.#form}.`, (error as Error).message))
     }
-    const { version, base64 } = this.#base
+    const { version, base64 = null } = this.#base ?? {}
     const [origin, base] = [fromBase64(this.#origin.base64), fromBase64(base64)]
     const isConflict = this.#base !== this.#origin
-    const isSame = toBase64(bytes) === (base64 ?? '')
+    const isSame = version !== undefined && toBase64(bytes) === (base64 ?? '')
+    const theirChange = version === undefined ? 'has deleted this znode' : `has written version ${version}`
     const title = isConflict
-      ? note('warn', 'Conflict.', `Another client has written version ${version}. Your draft is not saved.`)
+      ? note('warn', 'Conflict.', `Another client ${theirChange}. Your draft is not saved.`)
       : h('h3', {}, `Your changes to version ${version}`)
     const theirs = [
       h('h3', {}, 'Their changes'),
       differenceOf(origin, base, this.#form),
       h('h3', {}, 'What overwriting changes'),
     ]
-    const { answers, save } = isSame ? {} : this.#checked(bytes, isConflict ? `Overwrite version ${version}` : 'Save')
+    const verb = !isConflict ? 'Save' : version === undefined ? 'Create it again' : `Overwrite version ${version}`
+    const { element: answers, button: save } = isSame ? {} : this.#newWriter(toBase64(bytes), verb)
     this.#events.reviewing()
     this.#show(
       [title, isConflict && theirs, differenceOf(base, bytes, this.#form), answers],
@@ -92,59 +95,30 @@ export class ValueEditor {
     title.focus()
   }
 
-  /** Begins the check. A click before its end saves only if the value passes, and the review is still shown. */
-  #checked(bytes: Uint8Array, verb: string): { answers?: HTMLElement; save?: HTMLElement } {
-    const answers = h('div', { class: 'stack', role: 'status' }, soft('Asking the instances that follow this znode…'))
-    const hasPassed = check(this.#path, toBase64(bytes)).then(verdict => {
-      const objections = objectionsOf(verdict)
-      const isPassed = objections.length === 0
-      replace(
-        answers,
-        isPassed ? soft('No instance refuses this value.') : objections,
-        verdict.warnings.map(line => soft(typed(line))),
-      )
-      if (isPassed) return true
-      const anyway = button(`${verb} anyway`, () => this.#save(bytes), { class: 'push' })
-      // The other end of the row keeps a click that was meant for the first button from saving.
-      save.parentElement?.append(anyway)
-      save.setAttribute('aria-disabled', 'true')
-      save.classList.remove('primary')
-      return false
+  #newWriter(base64: string, verb: string): Writer {
+    const [path, base] = [this.#path, this.#base]
+    const change: Change =
+      base === undefined
+        ? { name: 'create', parameters: { path }, base64 }
+        : { name: 'set', parameters: { path, version: `${base.version}`, mzxid: base.mzxid }, base64 }
+    this.#writer = new Writer(this.element, {
+      verb,
+      progress: 'Saving…',
+      change: () => change,
+      done: () => this.#events.ended(true),
+      conflict: () => this.#showConflict(),
     })
-    const save: HTMLElement = button(verb, async () => (await hasPassed) && save.isConnected && this.#save(bytes), {
-      class: 'primary',
-    })
-    return { answers, save }
+    void this.#writer.checkAhead()
+    return this.#writer
   }
 
-  async #save(bytes: Uint8Array): Promise<void> {
-    if (this.#isSaving) return
-    const [path, { version, mzxid }] = [this.#path, this.#base]
-    this.#isSaving = true
-    try {
-      await change('set', { path, version: `${version}`, mzxid }, toBase64(bytes))
-      this.#events.ended(true)
-    } catch (error) {
-      await this.#refused(error as Failure).catch(failure => replace(this.#alert, failureNote(failure)))
-    } finally {
-      this.#isSaving = false
-    }
-  }
-
-  async #refused(failure: Failure): Promise<void> {
-    if (failure.code !== 'BAD_VERSION') throw failure
-    this.#base = await read('value', { path: this.#path })
+  async #showConflict(): Promise<void> {
+    this.#base = await read('value', { path: this.#path }).catch((failure: Failure) => {
+      if (failure.code === 'NO_NODE') return undefined
+      throw failure
+    })
     this.#review()
   }
-}
-
-function objectionsOf({ refusals, unanswered, unused }: Verdict): Content[] {
-  const lines = (all: readonly string[]) => all.map(line => h('div', {}, typed(line)))
-  const unchecked = [...unanswered, ...unused]
-  return [
-    refusals.length > 0 && note('bad', 'Refused.', 'New instances may not start with this value.', lines(refusals)),
-    unchecked.length > 0 && note('warn', 'Not checked.', lines(unchecked)),
-  ].filter(each => each !== false)
 }
 
 /** In the wanted form if both values have it. Bytes that differ always show a difference. */

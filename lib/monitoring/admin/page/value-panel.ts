@@ -3,7 +3,7 @@
  * A panel with a draft is kept, so the draft is still there after a visit to another screen.
  */
 import type { Failure, ValueView } from './answers.js'
-import { read } from './api.js'
+import { RETRY_MS, read } from './api.js'
 import { button, type Content, h, replace, update } from './dom.js'
 import { ValueEditor } from './value-editor.js'
 import { FORMS, type Form, formsOf, fromBase64, hexDump, laidOut, textOf } from './value-forms.js'
@@ -19,6 +19,10 @@ const CHOICES: readonly Shown[] = [...FORMS, 'CBOR']
 const drafts = new Map<string, ValuePanel>()
 addEventListener('beforeunload', event => drafts.size > 0 && event.preventDefault())
 
+export function discardDrafts(): void {
+  drafts.clear()
+}
+
 export class ValuePanel {
   readonly element: HTMLElement
   readonly #path: string
@@ -32,6 +36,7 @@ export class ValuePanel {
   /** The last `mzxid` that the stream has reported. */
   #newest: string | undefined
   #editor: ValueEditor | undefined
+  #retry: number | undefined
 
   static of(path: string): ValuePanel {
     return drafts.get(path) ?? new ValuePanel(path)
@@ -52,6 +57,7 @@ export class ValuePanel {
   follow(mzxid: string): void {
     if (mzxid === this.#newest) return
     this.#newest = mzxid
+    clearTimeout(this.#retry)
     if (this.#editor === undefined) void this.#load()
     else if (this.#editor.isOvertakenBy(mzxid))
       update(this.#notice, note('warn', 'Changed meanwhile.', 'This znode was written after you began.'))
@@ -59,6 +65,7 @@ export class ValuePanel {
 
   async #load(): Promise<void> {
     const wanted = this.#newest
+    clearTimeout(this.#retry)
     try {
       const value = await read('value', { path: this.#path })
       if (wanted !== this.#newest || this.isEditing) return
@@ -66,8 +73,13 @@ export class ValuePanel {
       update(this.#notice)
       this.#draw()
     } catch (error) {
+      if (wanted !== this.#newest || this.isEditing) return
       this.#newest = undefined
+      // The earlier value would look current.
+      this.#tools.hidden = true
+      replace(this.#body)
       update(this.#notice, failureNote(error as Failure))
+      this.#retry = setTimeout(() => this.element.checkVisibility() && this.follow(wanted!), RETRY_MS)
     }
   }
 
@@ -97,6 +109,7 @@ export class ValuePanel {
 
   #beginEditing(): void {
     const value = this.#value!
+    clearTimeout(this.#retry)
     this.#editor = new ValueEditor(this.#path, value, this.#formOf(formsOf(fromBase64(value.base64))), {
       reviewing: () => update(this.#notice),
       ended: isSaved => this.#endEditing(isSaved),
@@ -112,6 +125,7 @@ export class ValuePanel {
     drafts.delete(this.#path)
     this.#draw()
     this.#edit.focus()
+    if (isSaved) replace(this.#body, soft('Saved. Reading the value…'))
     announce(isSaved ? `Saved ${this.#path}.` : 'The draft is discarded.')
     void this.#load()
   }

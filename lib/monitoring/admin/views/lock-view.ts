@@ -3,15 +3,16 @@
  * As in the recipes, Curator and kazoo, the first contender holds, and readers hold until the first writer.
  * The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
  */
-import type { Rows } from '../../../model/messages/inspection.js'
+import { ROWS_MAX, type Rows } from '../../../model/messages/inspection.js'
 import { joinPath, nameOf, parentOf } from '../../../model/tree/path.js'
 import { busPartOf, contenderOf } from '../../../model/tree/recipe-marks.js'
 import { MEMBER, membersPath } from '../../../recipes/groups/partition-view.js'
 import type { Contender, LockView } from '../page/answers.js'
 import { readFound } from './recipe-search.js'
-import { ifReadable, isBus, namesAt, statView, type TreeReads } from './tree-reads.js'
+import { folded, ifReadable, isBus, namesAt, statView, type TreeReads } from './tree-reads.js'
 
 const LOCKS_SHOWN = 100
+const SEARCHED_MAX = ROWS_MAX
 const CONTENDERS_SHOWN = 10
 const NAME_BYTES_MAX = 200
 const READERS = ['-__READ__', '__rlock__']
@@ -26,12 +27,25 @@ interface Entry {
 }
 
 /**
- * The locks whose paths contain `filter`, each with at most `shown` holders and as many waiters.
+ * The locks whose paths or contenders' names contain `filter`, each with at most `shown` holders and as many waiters.
  * The services of buses come last, each in place of its many locks, unless the filter is a path among those.
  */
 export async function locksView(reads: TreeReads, filter: string, shown = CONTENDERS_SHOWN): Promise<Rows<LockView>> {
   const isUnfolded = busPartOf(filter)?.shares !== undefined
-  return readLocks(reads, isUnfolded ? 'lines' : 'locks', filter, shown)
+  const byPath = await readLocks(reads, isUnfolded ? 'lines' : 'locks', filter, shown)
+  if (filter === '' || filter.startsWith('/') || (byPath.total > 0 && filter.startsWith('0x'))) return byPath
+  // The name of a contender is the data of its znode, which a peer does not search.
+  const all = await readLocks(reads, 'locks', '', shown, SEARCHED_MAX)
+  const isNamed = ({ name, process = name }: Contender) => folded(process).includes(folded(filter))
+  const byName = all.rows.filter(
+    ({ path, holders, waiters }) =>
+      [...holders.rows, ...waiters.rows].some(isNamed) && !byPath.rows.some(lock => lock.path === path),
+  )
+  return {
+    rows: [...byPath.rows, ...byName].slice(0, LOCKS_SHOWN),
+    total: byPath.total + byName.length,
+    partial: byPath.partial || all.partial || all.total > all.rows.length,
+  }
 }
 
 export async function readLocks(
@@ -39,6 +53,7 @@ export async function readLocks(
   kind: 'lines' | 'locks',
   filter: string,
   shown: number,
+  locksMax = LOCKS_SHOWN,
 ): Promise<Rows<LockView>> {
   const { rows: queues, total, partial } = await reads.find(kind, filter)
   const services = new Set<string>()
@@ -51,7 +66,7 @@ export async function readLocks(
   const rows = [...new Set(await Promise.all(queues.map(pathOf)))]
   const found = { rows, total: total - (queues.length - rows.length), partial }
   const read = (path: string) => (services.has(path) ? serviceView(reads, path, shown) : lockView(reads, path, shown))
-  return readFound(found, LOCKS_SHOWN, read, services)
+  return readFound(found, locksMax, read, services)
 }
 
 /** A service of a bus, with the processes that serve it as its holders. */

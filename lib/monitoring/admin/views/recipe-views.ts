@@ -1,7 +1,7 @@
 /** The recipes as the admin page shows them, read with the code of each recipe. Locks are in lock-view.ts. */
 
-import { except } from '../../../client/session/reply-error.js'
-import { hasCode } from '../../../model/errors.js'
+import { op } from '../../../client/calls/transaction.js'
+import { hasCode, ZooKeeperError } from '../../../model/errors.js'
 import type { Rows } from '../../../model/messages/inspection.js'
 import { queueFigures } from '../../../model/tree/background-work.js'
 import { joinPath } from '../../../model/tree/path.js'
@@ -36,6 +36,8 @@ import {
 } from './tree-reads.js'
 import { contentsOfQueue } from './work-view.js'
 
+/** More than the recipes keep of an error. */
+const ERROR_LENGTH_MAX = 4000
 const SERVICES_SHOWN = 50
 const INSTANCES_SHOWN = 20
 /** For the service whose whole path is the filter. */
@@ -88,11 +90,12 @@ export async function queuesView(reads: TreeReads, filter: string): Promise<Rows
   return readFound(await reads.find('queues', filter), QUEUES_SHOWN, path => queueView(reads, path))
 }
 
-async function queueView(reads: TreeReads, path: string): Promise<QueueView | undefined> {
+/** Undefined if the path is no queue. */
+export async function queueView(reads: TreeReads, path: string): Promise<QueueView | undefined> {
   const contents = await contentsOfQueue(reads, path)
   if (contents === undefined) return undefined
-  const { waiting, running, delayed, dead } = queueFigures(path, contents, reads.now)
-  return { path, waiting, inProgress: running, delayed, dead }
+  const { waiting, running, delayed, dead, pausedAt } = queueFigures(path, contents, reads.now)
+  return { path, waiting, inProgress: running, delayed, dead, pausedAt, upTo: contents.upTo }
 }
 
 export async function lettersView(reads: TreeReads, path: string, offset: number): Promise<LettersView> {
@@ -106,11 +109,17 @@ export async function lettersView(reads: TreeReads, path: string, offset: number
 async function letterView({ zk }: TreeReads, layout: QueueLayout, id: string): Promise<LetterView | undefined> {
   const path = layout.entry(id)
   const [letter, item] = await Promise.all([ifReadable(zk.get(layout.letter(id))), ifReadable(zk.get(path))])
-  if (letter === undefined || item === undefined) return undefined
+  if (letter === undefined) return undefined
   const { reason, taker } = jsonOf(letter.value)
   return {
-    ...{ id, path, value: previewOf(item.value), reason: shortened(reason), taker: shortened(taker) },
-    ...{ deliveries: deliveriesOf(item.stat), since: letter.stat.ctime },
+    ...{
+      id,
+      path,
+      value: item && previewOf(item.value),
+      reason: shortened(reason, ERROR_LENGTH_MAX),
+      taker: shortened(taker),
+    },
+    ...{ deliveries: item && deliveriesOf(item.stat), since: letter.stat.ctime },
   }
 }
 
@@ -140,7 +149,7 @@ function runView(run: Partial<NonNullable<SavedState['last']>> | undefined): Run
     began,
     tookMs: typeof ended === 'number' ? ended - began : undefined,
     attempt: typeof attempt === 'number' ? attempt : 1,
-    ...{ by: shortened(by), outcome: shortened(outcome), error: shortened(error) },
+    ...{ by: shortened(by), outcome: shortened(outcome), error: shortened(error, ERROR_LENGTH_MAX) },
   }
 }
 
@@ -156,17 +165,28 @@ function nextRun(cron: string, timeZone: string, now: number): number | undefine
 
 const LIMITS_SHOWN = 20
 const FOLDERS_MAX = 64
-/** How many keys are read and shown. There are more for the limiter whose whole path is the filter. */
-const AMONG_OTHERS = { read: 100, shown: 5 }
-const ALONE = { read: 3000, shown: 50 }
+/** The limiters of one answer share this many reads. */
+const KEYS_READ_MAX = 10_000
+/** A record has at most about 10 KB, so this many fit into an answer. */
+const KEYS_AT_ONCE = 50
+const KEYS_SHOWN = 5
+/** For the limiter whose whole path is the filter. */
+const KEYS_SHOWN_ALONE = 50
 
-/** Rate limiters with their busiest keys. A limiter may have millions of keys, so only some of them are read. */
+/** Rate limiters with their busiest keys. A limiter may have millions of keys, and then only some of them are read. */
 export async function limitsView(reads: TreeReads, filter: string): Promise<Rows<LimitView>> {
   const found = await reads.find('limits', filter)
-  return readFound(found, LIMITS_SHOWN, path => limitView(reads, path, path === filter ? ALONE : AMONG_OTHERS))
+  const share = Math.floor(KEYS_READ_MAX / Math.min(LIMITS_SHOWN, found.rows.length))
+  const keysMaxOf = (path: string) =>
+    path === filter ? { read: KEYS_READ_MAX, shown: KEYS_SHOWN_ALONE } : { read: share, shown: KEYS_SHOWN }
+  return readFound(found, LIMITS_SHOWN, path => limitView(reads, path, keysMaxOf(path)))
 }
 
-async function limitView(reads: TreeReads, path: string, keysMax: typeof ALONE): Promise<LimitView | undefined> {
+async function limitView(
+  reads: TreeReads,
+  path: string,
+  keysMax: { readonly read: number; readonly shown: number },
+): Promise<LimitView | undefined> {
   const root = joinPath(path, TOKENS)
   const { limit, windowMs } = jsonOf((await ifReadable(reads.zk.get(root)))?.value)
   if (typeof limit !== 'number' || typeof windowMs !== 'number') return undefined
@@ -182,13 +202,19 @@ async function limitView(reads: TreeReads, path: string, keysMax: typeof ALONE):
   const pathsIn = async (folder: string) =>
     (await namesAt(reads, folder)).slice(0, keysMax.read).map(name => joinPath(folder, name))
   const paths = (await Promise.all(needed.map(pathsIn))).flat().slice(0, keysMax.read)
-  const uses = (await Promise.all(paths.map(each => useAt(reads, each, limit)))).flat()
+  const uses: LimitView['busiest'][number][] = []
+  for (let first = 0; first < paths.length; first += KEYS_AT_ONCE)
+    uses.push(...(await usesAt(reads, paths.slice(first, first + KEYS_AT_ONCE), limit)))
   const busiest = uses.sort((a, b) => b.used - a.used).slice(0, keysMax.shown)
   return { path, limit, windowMs, keys, keysRead: Math.min(keys, keysMax.read), busiest }
 }
 
-async function useAt({ zk, now }: TreeReads, path: string, limit: number): Promise<LimitView['busiest']> {
-  const found = await except(['NO_NODE', 'NO_AUTH', 'CODEC_ERROR'], zk.withCodec(tokenRecord).get(path))
-  const used = found === undefined ? 0 : Math.min(limit, countAt(spentIn(found.value, found.stat), now))
-  return used === 0 ? [] : [{ key: shortened(found?.value?.key), path, used }]
+async function usesAt({ zk, now }: TreeReads, paths: readonly string[], limit: number): Promise<LimitView['busiest']> {
+  const records = await zk.withCodec(tokenRecord).multiRead(paths.map(path => op.get(path)))
+  return records.flatMap((found, index) => {
+    // The key has expired, or its record is unreadable.
+    if (found instanceof ZooKeeperError) return []
+    const used = Math.min(limit, countAt(spentIn(found.value, found.stat), now))
+    return used === 0 ? [] : { key: shortened(found.value?.key), path: paths[index]!, used }
+  })
 }

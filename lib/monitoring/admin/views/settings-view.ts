@@ -2,13 +2,19 @@
 import { listWithKeys, rowsOf } from '../../../client/calls/consumer-list.js'
 import { ROWS_MAX } from '../../../model/messages/inspection.js'
 import type { Answers } from '../page/answers.js'
-import type { TreeReads } from './tree-reads.js'
+import { folded, ifReadable, type TreeReads } from './tree-reads.js'
 
 export async function settingsView({ zk }: TreeReads, filter: string): Promise<Answers['settings']> {
   const { instances } = await listWithKeys(zk, '/')
   // An instance without an answer may follow any path.
   const rows = rowsOf(instances)
-    .filter(({ path = filter, service, instance }) => [path, service, instance].some(text => text?.includes(filter)))
+    .filter(({ path = filter, service, instance }) =>
+      [path, service, instance].some(text => text !== undefined && folded(text).includes(folded(filter))),
+    )
     .sort((a, b) => Number(a.state === 'applied') - Number(b.state === 'applied'))
-  return { rows: rows.slice(0, ROWS_MAX), total: rows.length, partial: false }
+  const shown = rows.slice(0, ROWS_MAX)
+  const paths = [...new Set(shown.flatMap(({ path, kind }) => (kind === 'settings' && path) || []))]
+  const isMissing = async (path: string) => (await zk.exists(path)) === undefined
+  const missing = await Promise.all(paths.map(path => ifReadable(isMissing(path))))
+  return { rows: shown, total: rows.length, partial: false, missing: paths.filter((_, index) => missing[index]) }
 }

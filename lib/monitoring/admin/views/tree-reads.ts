@@ -54,9 +54,14 @@ const CBOR_BYTES_MAX = 64 * 1024
 const ONE_LINE = { depth: 4, maxArrayLength: 20, maxStringLength: 100, compact: true, breakLength: Infinity }
 
 /** A field that any client may have written, as a short text. Empty if it is no string. */
-export function shortened(text: unknown): string {
+export function shortened(text: unknown, lengthMax = TEXT_LENGTH_MAX): string {
   if (typeof text !== 'string') return ''
-  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
+}
+
+/** For a search that ignores letter case, and how a keyboard composes accents. */
+export function folded(text: string): string {
+  return text.normalize().toLowerCase()
 }
 
 /** The start of a value, as text. CBOR is decoded, unless it is readable text too, as a short word can be by chance. */

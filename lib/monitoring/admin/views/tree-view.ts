@@ -4,8 +4,10 @@
  */
 
 import type { PastData } from '../../../client/calls/history.js'
+import { HISTORY_LIMIT_MAX } from '../../../client/channel/znode-history.js'
 import type { Client } from '../../../client/client.js'
 import { except } from '../../../client/session/reply-error.js'
+import { keyOfName } from '../../../client/shared/key-names.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { formatId } from '../../../model/ids.js'
 import type { InspectedSession } from '../../../model/messages/inspection.js'
@@ -24,7 +26,17 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { type Child, cborText, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
+import {
+  type Child,
+  cborText,
+  folded,
+  ifReadable,
+  namesAt,
+  pageIn,
+  previewOf,
+  statView,
+  type TreeReads,
+} from './tree-reads.js'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50
@@ -39,7 +51,7 @@ const letters = [
 
 export interface Wanted {
   readonly path: string
-  /** A substring of the children's names. */
+  /** A substring of the children's names, or of the keys that they stand for, in any letter case. */
   readonly filter: string
   readonly offset: number
 }
@@ -49,13 +61,20 @@ export async function treeView(reads: TreeReads, { path, filter, offset }: Wante
   const { acl, stat } = await zk.getAcl(path)
   const shown = statView(stat)
   const names = await ifReadable(reads.names.of(zk, path, stat))
-  const matching = filter === '' ? names : names?.filter(name => name.includes(filter))
+  const wanted = folded(filter)
+  const matches = (name: string) => folded(name).includes(wanted) || folded(keyIn(name) ?? '').includes(wanted)
+  const matching = filter === '' ? names : names?.filter(matches)
   const [children, owner, lock] = await Promise.all([
     matching && childrenView(reads, path, pageIn(matching, offset, PAGE_SIZE)),
     shown.owner === undefined ? undefined : ownerOf(reads, shown.owner),
     names && lockView(reads, path, CONTENDERS_SHOWN, names),
   ])
   return { path, stat: shown, acl: acl.map(aclText), children, owner, lock }
+}
+
+/** The key of a shared map, if the name has it escaped. */
+function keyIn(name: string): string | undefined {
+  return (name.includes('%') && keyOfName(name)) || undefined
 }
 
 /** One page of the children of each branch. A branch that is missing or unreadable has none. */
@@ -69,6 +88,7 @@ export function branchesView(reads: TreeReads, open: readonly OpenBranch[]): Pro
       // Without versions and times, a busy branch is not sent again every second.
       const brief = ({ path, stat }: Child) => ({
         name: nameOf(path),
+        key: keyIn(nameOf(path)),
         children: stat?.numChildren,
         owner: stat && statView(stat).owner,
       })
@@ -100,6 +120,7 @@ async function childrenView({ zk, previews }: TreeReads, parent: string, page: P
   const texts = await previews.of(zk, children)
   const rows = children.map(({ path, stat }, at) => ({
     name: nameOf(path),
+    key: keyIn(nameOf(path)),
     stat: stat && statView(stat),
     preview: texts[at],
   }))
@@ -118,7 +139,7 @@ function aclText({ scheme, id, perms }: AclEntry): string {
 }
 
 export const HISTORY_SHOWN = 10
-export const HISTORY_SHOWN_MAX = 200
+export const HISTORY_SHOWN_MAX = HISTORY_LIMIT_MAX
 
 /** The earlier values of a znode. A peer has them only with `historyKept`. */
 export async function historyView(zk: Client, path: string, limit: number): Promise<HistoryView> {
@@ -135,7 +156,7 @@ export async function historyView(zk: Client, path: string, limit: number): Prom
   // The value that the oldest change replaced. Its own zxid may be older than the history.
   const oldest = changes.at(-1)
   if (oldest?.before !== undefined) rows.push(rowOf(oldest.before, oldest.zxid - 1n))
-  return { kept: true, rows, hasMore: changes.length === limit && limit < HISTORY_SHOWN_MAX }
+  return { kept: true, rows, hasMore: changes.length === limit }
 }
 
 function rowOf({ value, stat }: PastData<Uint8Array>, zxid: bigint): HistoryRow {

@@ -55,10 +55,23 @@ export class Views {
     const names = ['ensemble', ...(query.get('view')?.split(',') ?? [])].filter(name => name !== '')
     return new Map(
       names.map(name => {
-        const read = this.reader(name, query)
-        return [name, OF_MEMBERS.includes(name) ? read : () => this.#live.get(`${name} ${query}`, read)]
+        const read = this.#readerOfStream(name, query)
+        return [
+          name,
+          OF_MEMBERS.includes(name) ? read : () => this.#live.get(name === 'work' ? name : `${name} ${query}`, read),
+        ]
       }),
     )
+  }
+
+  /** A mistyped path fails its own view, and the stream still has the state of the ensemble. */
+  #readerOfStream(name: string, query: URLSearchParams): () => Promise<unknown> {
+    try {
+      return this.reader(name, query)
+    } catch (error) {
+      if (error instanceof Refusal && error.code === 'BAD_ARGUMENTS') return () => Promise.reject(error)
+      throw error
+    }
   }
 
   /** Throws synchronously for an invalid name or parameter. */
@@ -66,7 +79,7 @@ export class Views {
     const filter = filterIn(query)
     switch (name) {
       case 'ensemble':
-        return async () => ensembleView(await this.#memberAnswers(), this.#readOnly)
+        return async () => ensembleView(await this.#memberAnswers(), this.#readOnly, this.#clock.wall())
       case 'activity':
         return async () => activityView(await this.#memberAnswers())
       case 'elections':

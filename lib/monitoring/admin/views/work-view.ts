@@ -1,4 +1,5 @@
 /** Queues and schedules as a client reads them. The overview uses this where no peer answers from its own tree. */
+import { formatId } from '../../../model/ids.js'
 import type { InspectedQueue, InspectedSchedule, InspectedWork } from '../../../model/messages/inspection.js'
 import {
   dueTimeOf,
@@ -12,6 +13,7 @@ import {
 } from '../../../model/tree/background-work.js'
 import { joinPath } from '../../../model/tree/path.js'
 import { QueueLayout } from '../../../recipes/queue/queue-layout.js'
+import type { QueueView } from '../page/answers.js'
 import { readFound } from './recipe-search.js'
 import { ifReadable, namesAt, type TreeReads } from './tree-reads.js'
 
@@ -28,15 +30,20 @@ export async function workView(reads: TreeReads): Promise<InspectedWork> {
 }
 
 /** Undefined if the path is no queue. It lists no items, and so leaves out the oldest. */
-export async function contentsOfQueue(reads: TreeReads, path: string): Promise<QueueContents | undefined> {
+export async function contentsOfQueue(
+  reads: TreeReads,
+  path: string,
+): Promise<(QueueContents & Pick<QueueView, 'upTo'>) | undefined> {
   const layout = new QueueLayout(path)
-  const folders = [layout.entries, layout.taken, layout.delayed, layout.dead]
+  const folders = [layout.entries, layout.taken, layout.delayed, layout.dead, joinPath(path, 'paused')]
   const stats = await Promise.all(folders.map(folder => ifReadable(reads.zk.exists(folder))))
   // kazoo's queue has only the first two folders.
   const [entries, taken, delayed = 0, dead = 0] = stats.map(stat => stat?.numChildren)
   if (entries === undefined || taken === undefined) return undefined
   const delays = delayed > 0 && delayed <= LISTED_MAX ? await namesAt(reads, layout.delayed) : []
-  return { entries, taken, delayed, dead, delayEnds: delays.map(endOfDelay), oldest: Number.POSITIVE_INFINITY }
+  const upTo = { items: formatId(stats[0]!.pzxid), letters: formatId(stats[3]?.pzxid ?? 0n) }
+  const [delayEnds, pausedAt] = [delays.map(endOfDelay), stats[4]?.ctime]
+  return { entries, taken, delayed, dead, delayEnds, pausedAt, upTo, oldest: Number.POSITIVE_INFINITY }
 }
 
 async function queueAt(reads: TreeReads, path: string): Promise<InspectedQueue | undefined> {

@@ -1,0 +1,155 @@
+/**
+ * The one way in which a control of the page writes: its button, its progress and its outcome.
+ *
+ * - The instances check the change. After an objection only a second button, "… anyway", writes it.
+ * - While a change is in flight, the controls around it are disabled, because nothing can call it back.
+ * - A change without an answer is sent again under the same id, for which the server gives the first outcome.
+ *   If it still has no answer, the operator learns that it may have taken effect.
+ */
+import type { Verdict } from '../../../model/messages/consumers.js'
+import type { Changed, Failure } from './answers.js'
+import { type Change, check, RETRY_MS, send } from './api.js'
+import { button, type Content, h, replace } from './dom.js'
+import { failureNote, note, soft, typed } from './widgets.js'
+
+const ATTEMPTS = 2
+const CONFLICTS = ['BAD_VERSION', 'NO_NODE', 'NODE_EXISTS']
+
+export interface Write {
+  /** The label of the button. */
+  readonly verb: string
+  /** Such as "Saving…". */
+  readonly progress: string
+  /** The change as the fields have it now. */
+  change(): Change
+  done(): void
+  /** Shows what another client has done since the operator looked. By default a conflict is shown as any failure. */
+  conflict?(): Promise<void>
+}
+
+export class Writer {
+  /** Shows the progress, the answers of the instances, and a failure. */
+  readonly element = h('div', { class: 'stack', role: 'status', tabindex: -1 })
+  readonly button: HTMLButtonElement
+  isBusy = false
+  readonly #scope: HTMLElement
+  readonly #write: Write
+  readonly #anyway: HTMLButtonElement
+  /** The change that the instances have accepted or objected to, as JSON. */
+  #checked: { readonly change: string; readonly hasPassed: boolean } | undefined
+  #hasSent = false
+  /** The change that may have taken effect, as JSON, and its id. */
+  #inDoubt: { readonly change: string; readonly id: string } | undefined
+
+  /** @param scope contains the controls that must wait for the outcome. In a form, the button submits it. */
+  constructor(scope: HTMLElement, write: Write) {
+    this.#scope = scope
+    this.#write = write
+    const isForm = scope instanceof HTMLFormElement
+    this.button = isForm ? h('button', {}, write.verb) : button(write.verb, () => this.submit())
+    this.button.className = 'primary'
+    // At the other end of the row, it gets no click that was meant for the first button.
+    this.#anyway = button(`${write.verb} anyway`, () => this.submit(true), { class: isForm ? 'first' : 'push' })
+    if (isForm) scope.addEventListener('input', () => this.#forgetCheck())
+  }
+
+  /** Asks the instances about a new value before the operator decides. */
+  async checkAhead(): Promise<void> {
+    const change = this.#write.change()
+    replace(this.element, soft('Asking the instances that follow this znode…'))
+    const verdict = await check(change.parameters.path, change.base64 ?? '')
+    if (!this.#hasSent) this.#showVerdict(change, verdict)
+  }
+
+  /** Never rejects. */
+  async submit(isAnyway = false): Promise<void> {
+    const change = this.#write.change()
+    const checked = this.#checked?.change === JSON.stringify(change) ? this.#checked : undefined
+    if (this.isBusy || (checked?.hasPassed === false && !isAnyway)) return
+    const controls = [...this.#scope.querySelectorAll<HTMLButtonElement>(':is(button, input, textarea):enabled')]
+    const setBusy = (isBusy: boolean): void => {
+      this.isBusy = isBusy
+      for (const control of controls) control.disabled = isBusy
+    }
+    this.#hasSent = true
+    replace(this.element, soft(this.#write.progress))
+    this.element.focus()
+    setBusy(true)
+    try {
+      const { warning } = await this.#send(change, checked !== undefined)
+      if (warning !== undefined) await showWarning('The store may lack this change', warning)
+      setBusy(false)
+      replace(this.element)
+      this.#write.done()
+    } catch (error) {
+      await this.#showFailure(change, error as Failure)
+      setBusy(false)
+    }
+  }
+
+  async #send(change: Change, isChecked: boolean): Promise<Changed> {
+    const text = JSON.stringify(change)
+    if (this.#inDoubt?.change !== text) this.#inDoubt = undefined
+    // `randomUUID` needs a secure context.
+    const id = this.#inDoubt?.id ?? crypto.getRandomValues(new Uint32Array(4)).join('-')
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const changed = await send(change, { attempt: id, ...(isChecked && { checked: 'true' }) })
+        this.#inDoubt = undefined
+        return changed
+      } catch (error) {
+        if (!(error as Failure).isInDoubt) throw error
+        this.#inDoubt = { change: text, id }
+        // If the server itself is in doubt, it has already waited for the ensemble and the store.
+        if (attempt === ATTEMPTS || !/^(?:NO_ANSWER|HTTP )/.test((error as Failure).code)) throw error
+        await new Promise(resolve => setTimeout(resolve, RETRY_MS))
+      }
+    }
+  }
+
+  async #showFailure(change: Change, failure: Failure): Promise<void> {
+    const show = (shown: Failure) => replace(this.element, h('div', { role: 'alert' }, failureNote(shown)))
+    const { conflict } = this.#write
+    if (failure.verdict !== undefined) this.#showVerdict(change, failure.verdict)
+    else if (conflict !== undefined && CONFLICTS.includes(failure.code)) await conflict().catch(show)
+    else show(failure)
+    if (this.#inDoubt === undefined) return
+    this.element.append(note('warn', 'The change may have taken effect.', 'It is safe to try it again.'))
+  }
+
+  #showVerdict(change: Change, { refusals, unanswered, unused, warnings }: Verdict): void {
+    const lines = (all: readonly string[]) => all.map(line => h('div', {}, typed(line)))
+    const unchecked = [...unanswered, ...unused]
+    const hasPassed = refusals.length + unchecked.length === 0
+    const content: Content = [
+      hasPassed && soft('No instance refuses this value.'),
+      refusals.length > 0 && note('bad', 'Refused.', 'New instances may not start after this change.', lines(refusals)),
+      unchecked.length > 0 && note('warn', 'Not checked.', lines(unchecked)),
+      warnings.map(line => soft(typed(line))),
+    ]
+    replace(this.element, content)
+    this.#checked = { change: JSON.stringify(change), hasPassed }
+    if (hasPassed) return
+    this.button.parentElement?.append(this.#anyway)
+    this.button.setAttribute('aria-disabled', 'true')
+    this.button.classList.remove('primary')
+  }
+
+  #forgetCheck(): void {
+    this.#checked = undefined
+    this.#anyway.remove()
+    this.button.removeAttribute('aria-disabled')
+    this.button.classList.add('primary')
+  }
+}
+
+/** Resolves when the operator has closed it. */
+export async function showWarning(title: string, text: string): Promise<void> {
+  const close = button('Close', () => dialog.close(), { class: 'push' })
+  const content = h('div', { class: 'stack' }, note('warn', title, text), h('div', { class: 'row' }, close))
+  const dialog: HTMLDialogElement = h('dialog', { class: 'card', role: 'alertdialog', 'aria-label': title }, content)
+  document.body.append(dialog)
+  dialog.showModal()
+  await new Promise(resolve => dialog.addEventListener('close', resolve))
+  dialog.remove()
+}

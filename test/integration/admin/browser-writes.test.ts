@@ -1,0 +1,252 @@
+/** The admin page in Chromium when its requests are slow or fail, and when data change behind it. Needs a build. */
+import { expect } from 'chai'
+import { type Client, json, op, type Peer, settings, sharedMap, text } from '../../../lib/index.js'
+import { Lock, Queue } from '../../../lib/recipes/index.js'
+import { Browser, installedBrowser } from '../../support/browser.js'
+import type { Page } from '../../support/browser-page.js'
+import { builtFile } from '../../support/built.js'
+import { cleanUp, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
+
+const textsOf = (selector: string) =>
+  `[...document.querySelectorAll(${JSON.stringify(selector)})].map(each => each.textContent)`
+
+describe('the controls of the admin page in a browser', function () {
+  this.timeout(120_000)
+  let browser: Browser | undefined
+  let peer: Peer
+  let zk: Client<string>
+  let site: Site
+  let page: Page
+
+  const go = (place: string) => page.evaluate(`location.hash = ${JSON.stringify(`#/${place}`)}`)
+  const has = (selector: string, texts: readonly string[]) =>
+    page.until(`JSON.stringify(${textsOf(selector)}) === ${JSON.stringify(JSON.stringify(texts))}`)
+  /** Puts a function in front of the requests with this name. It gets the real request as `pass`. */
+  const intercept = (name: string, instead: string) =>
+    page.evaluate(`{
+      const real = (window.realFetch ??= fetch)
+      const instead = ${instead}
+      fetch = (url, init) => url.startsWith('-/api/${name}?') ? instead(() => real(url, init), init) : real(url, init)
+    }`)
+  const HELD = 'pass => new Promise(resolve => { window.release = resolve }).then(pass)'
+
+  async function review(path: string, value: string): Promise<void> {
+    await go(`tree?path=${path}`)
+    await page.click('Edit')
+    await page.fill('textarea', value)
+    await page.click('Review changes')
+  }
+
+  async function queueWithLetters(path: string) {
+    const queue = new Queue(zk, path)
+    const kill = async (count: number, reason = 'broken') => {
+      for (let left = count; left > 0; left--)
+        await queue.put('item').then(async () => (await queue.take()).fail(reason))
+    }
+    return { queue, kill }
+  }
+
+  before(async function () {
+    const file = installedBrowser()
+    if (file === undefined) {
+      console.log('      skipped: Chromium is not installed')
+      this.skip()
+    }
+    builtFile('lib', 'monitoring', 'admin', 'page', 'main.js')
+    browser = new Browser(file)
+    peer = (await openPeers(1, { historyKept: {} }))[0]!
+    zk = await peer.client({ codec: text, sessionTimeoutMs: 40_000 })
+    site = await serve(peer)
+  })
+  beforeEach(async () => {
+    page = await browser!.open(`${site.url}#token=${TOKEN}`)
+    await page.until("location.hash === '#/members'")
+  })
+  afterEach(async () => {
+    await page.close()
+    expect(page.mishaps).to.deep.equal([])
+  })
+  after(async () => {
+    await browser?.close()
+    await cleanUp()
+  })
+
+  it('sets a first value, and writes one that is refused only after a second decision', async () => {
+    const config = await settings(zk, '/apps/shop', { defaults: { retries: 3 } })
+    await go('settings')
+    await page.click('Set a first value')
+    await page.fill('dialog textarea', '{"retries":"many"}')
+    await page.click('Create')
+    await page.shows('refuses retries: must be a number')
+    await page.click('Create')
+    await page.fill('dialog textarea', '{"retries":5}')
+    await has('dialog button', ['Cancel', 'Create'])
+    await page.click('Create')
+    await has('dialog', [])
+    expect(await zk.get('/apps/shop')).to.nested.include({ value: '{"retries":5}', 'stat.version': 0 })
+    await go('tree?path=/apps/shop')
+    await page.click('New child')
+    await page.fill('dialog input', ' ')
+    expect(await page.evaluate("document.querySelector('dialog form').checkValidity()")).to.equal(false)
+    await page.fill('dialog input', 'retries')
+    await page.fill('dialog textarea', 'many')
+    await page.click('Create')
+    await page.click('Create anyway')
+    await has('.crumbs a', ['root', 'apps', 'shop', 'retries'])
+    await config.close()
+  })
+
+  it('lets nothing discard or cancel a change that is in flight', async () => {
+    await zk.create('/slow', 'one')
+    await intercept('set', HELD)
+    await review('/slow', 'two')
+    await page.click('Save')
+    await page.shows('Saving…')
+    await has('.card button:disabled:not(.switch *)', ['Save', 'Keep editing', 'Discard'])
+    await page.evaluate('release()')
+    await has('pre.text', ['two'])
+
+    await page.until(`${textsOf('dd')}.includes('1')`)
+    await intercept('delete', HELD)
+    await page.click('Delete')
+    await page.click('Delete it')
+    for (const _ of [1, 2, 3]) await page.press('Escape')
+    await page.shows('Deleting…')
+    await has('dialog[open] button:disabled', ['Cancel', 'Delete it'])
+    await page.evaluate('release()')
+    await has('dialog', [])
+    expect(await zk.exists('/slow')).to.equal(undefined)
+  })
+
+  it('finds out that a write without an answer has happened, or says that it may have', async () => {
+    await zk.create('/cut', 'one')
+    await intercept(
+      'set',
+      "async pass => { const answer = await pass(); if (window.wasCut) return answer; window.wasCut = true; throw new TypeError('cut') }",
+    )
+    await review('/cut', 'two')
+    await page.click('Save')
+    await has('pre.text', ['two'])
+    await intercept('set', "async pass => (await pass(), new Response('', { status: 504 }))")
+    await review('/cut', 'three')
+    await page.click('Save')
+    await page.shows('The change may have taken effect.')
+    await intercept('set', 'pass => pass()')
+    await page.click('Save')
+    await has('pre.text', ['three'])
+    expect((await zk.exists('/cut'))!.version).to.equal(2)
+  })
+
+  it('keeps the draft of a znode that is deleted, and forgets it at Sign out', async () => {
+    await zk.create('/draft', 'one')
+    await review('/draft', 'two')
+    await zk.delete('/draft')
+    await page.click('Save')
+    await page.click('Create it again')
+    await has('pre.text', ['two'])
+    await review('/draft', 'private')
+    await page.click('Sign out')
+    await page.fill('input[type=password]', TOKEN)
+    await page.press('Enter')
+    await has('pre', ['two'])
+  })
+
+  it('reads a value again after a failure, and ends a check that hangs', async () => {
+    await zk.create('/flaky', 'one')
+    await go('tree?path=/flaky')
+    await has('pre.text', ['one'])
+    await intercept('value', "async () => new Response('', { status: 502 })")
+    await zk.set('/flaky', 'two')
+    await page.shows('HTTP 502')
+    await has('pre.text', [])
+    await intercept('value', 'pass => pass()')
+    await has('pre.text', ['two'])
+    await page.evaluate(
+      '{ const real = AbortSignal.timeout; AbortSignal.timeout = ms => real.call(AbortSignal, ms / 8) }',
+    )
+    await intercept('check', '(_, { signal }) => new Promise((_, reject) => { signal.onabort = reject })')
+    await review('/flaky', 'three')
+    await page.shows('The server of this page does not answer.')
+    await page.click('Save anyway')
+    await has('pre.text', ['three'])
+  })
+
+  it('finds a key as the application spells it, and a lock by its holder', async () => {
+    await using map = await sharedMap(zk.withCodec(json), '/teams')
+    for (const key of ['team/ops', 'party🎉', 'Ada Lovelace']) await map.set(key, 1)
+    const found = { 'TEAM/ops': 'team%2Fops', '🎉': 'party%F0%9F%8E%89', 'ada ': 'Ada Lovelace' }
+    for (const [filter, name] of Object.entries(found)) {
+      await go(`tree?${new URLSearchParams({ path: '/teams', filter })}`)
+      await has('.children td a', [name])
+    }
+    await go('tree?path=/teams')
+    await has('.children td .soft .name', ['party🎉', 'team/ops'])
+    await page.click('Delete')
+    await page.shows('It has 3 children')
+    await page.click('Close')
+    await using _mail = await new Lock(zk, '/locks/mail', { name: 'Worker-7' }).acquire()
+    await using _sms = await new Lock(zk, '/locks/sms', { name: 'other' }).acquire()
+    await go('locks?filter=worker-7')
+    await has('td a', ['/locks/mail', 'Worker-7'])
+  })
+
+  it('shows over 200 changes, each value beside its buttons on a phone, and stays live at a mistyped path', async () => {
+    await zk.create('/busy', 'first')
+    for (let at = 0; at < 210; at++) await zk.multi([op.set('/busy', `value ${at}`)])
+    await go('tree?path=/busy')
+    for (const rows of [11, 51]) {
+      await page.until(`document.querySelectorAll('.history tbody tr').length === ${rows}`)
+      await page.click('Show more')
+    }
+    await page.until(`${textsOf('.history .name')}.at(-1) === 'first'`)
+    await page.emulate(360, 800, 'light')
+    const isUncovered = `(value => (value.scrollIntoView({ block: 'center' }), ({ right, top }) =>
+      document.elementFromPoint(right - 2, top + 4) === value))(document.querySelectorAll('.history .name')[1])`
+    expect(
+      await page.evaluate(`${isUncovered}(document.querySelectorAll('.history .name')[1].getBoundingClientRect())`),
+    ).to.equal(true)
+    await go('tree?path=/users//x')
+    await page.shows('not a valid znode path')
+    await has('header .badge', ['Healthy', 'Live'])
+  })
+
+  it('puts back only the dead letters that were confirmed, and lists each one that it counts', async () => {
+    const { queue, kill } = await queueWithLetters('/queues/mails')
+    await kill(2, `${'a long error '.repeat(60)}and its end`)
+    await go('queues?path=/queues/mails')
+    await page.shows('and its end')
+    await has('header .badge', ['Needs attention', 'Live'])
+    await page.click('Put back all')
+    await page.shows('Put back 2 dead letters?')
+    await kill(5)
+    await page.click('Put them back')
+    await has('.figures dd', ['2', '0', '0', '5'])
+    await zk.delete(`/queues/mails/entries/${(await queue.dead())[0]!.id}`)
+    await page.shows('The item is deleted')
+    await page.click('Discard')
+    await page.click('Discard it')
+    await has('.figures dd', ['2', '0', '0', '4'])
+    await zk.delete('/queues/mails', { recursive: true })
+  })
+
+  it('pauses and resumes a queue, and purges only the items that were confirmed', async () => {
+    const queue = new Queue(zk, '/queues/photos')
+    await queue.put('now')
+    await queue.put('later', { delay: 600_000 })
+    await go('queues?filter=photos')
+    await page.click('Pause queue')
+    await page.click('Pause it')
+    await has('td .badge', ['paused'])
+    await page.click('Purge')
+    await page.shows('Delete 2 items of /queues/photos?')
+    await queue.put('unconfirmed')
+    await page.click('Delete them')
+    await has('td.number', ['1', '0', '0', '0'])
+    await go('members')
+    await page.until('/paused .queues.photos was paused/.test(document.body.innerText)')
+    await go('queues?path=/queues/photos')
+    await page.click('Resume queue')
+    await page.click('Resume it')
+    expect((await queue.take()).value).to.equal('unconfirmed')
+  })
+})
