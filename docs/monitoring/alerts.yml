@@ -160,6 +160,13 @@ groups:
           summary: "The oldest waiting item of the queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old."
           runbook_url: docs/troubleshooting.md#queues-and-schedules
 
+      - alert: VivariumQueuePaused
+        expr: max by (job, namespace, queue) (vivarium_queue_paused_seconds) > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.queue }} has been paused for {{ $value | humanizeDuration }}."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
       - alert: VivariumDeadLetters
         expr: max by (job, namespace, queue) (vivarium_queue_dead_items) > 0
         for: 1m

@@ -11,6 +11,7 @@ import { dev } from './commands/ops/dev.js'
 import { exportTree } from './commands/ops/export.js'
 import { importTree } from './commands/ops/import.js'
 import { members, reconfig } from './commands/ops/members.js'
+import { queueCommands } from './commands/ops/queue.js'
 import { recoverRunning } from './commands/ops/recover.js'
 import { serve } from './commands/ops/serve.js'
 import { status } from './commands/ops/status.js'
@@ -36,6 +37,7 @@ export const commandTable: CommandTable = new Map([
   ['History', [history, undo]],
   ['Access control', [getAcl, setAcl, whoami]],
   ['Coordinate programs', [lock, elect, leader, holders]],
+  ['Queues', queueCommands],
   ['Move data', [exportTree, importTree, syncFolder]],
   ['Backups', [backup, verify, restore, store]],
   ['Ensembles', [status, admin, members, reconfig, recoverRunning, dev, serve, bench]],

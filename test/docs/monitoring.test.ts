@@ -157,6 +157,7 @@ describe('promtool', function () {
       VivariumLeaseLost: { 'vivarium_leases_lost_total{reason="deadline"}': '0x45 1x15' },
       VivariumSettingRefused: { 'vivarium_health_cause{cause="setting-refused"}': '1x60' },
       VivariumQueueBacklog: ofWork('queue_oldest_age_seconds', 601),
+      VivariumQueuePaused: ofWork('queue_paused_seconds', 3601),
       VivariumDeadLetters: ofWork('queue_dead_items', 1),
       VivariumScheduleFails: ofWork('schedule_consecutive_failures', 1),
       VivariumScheduleNotRunning: ofWork('schedule_overdue_seconds', 601),
@@ -167,7 +168,11 @@ describe('promtool', function () {
       { up: '0x60', vivarium_healthy: '1x60', vivarium_elections_total: '1x60', vivarium_health_cause: '0x60' },
       { vivarium_elections_total: '1+1x60', 'zk_uptime{instance="b"}': '60000x60' },
       { vivarium_quorum_at_risk: '0x45 1x2 0x15' },
-      { ...ofWork('queue_oldest_age_seconds', 599), ...ofWork('queue_dead_items', 0) },
+      {
+        ...ofWork('queue_oldest_age_seconds', 599),
+        ...ofWork('queue_dead_items', 0),
+        ...ofWork('queue_paused_seconds', 3599),
+      },
       // A rollout interrupts one run, and leaves the schedule without a process for a moment.
       { vivarium_schedule_consecutive_failures: '0x47 1x2', vivarium_schedule_processes: '1x47 0x2' },
       // OpenTelemetry reports a deleted schedule in this way.

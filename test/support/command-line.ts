@@ -8,7 +8,7 @@ import { Stop } from '../../lib/cli/stop-signal.js'
 const { PATH } = process.env
 
 export interface Surroundings {
-  readonly stdin?: string | Uint8Array
+  readonly stdin?: string | Uint8Array | Readable
   readonly env?: NodeJS.ProcessEnv
   readonly isTTY?: boolean
   readonly defaultServer?: string
@@ -53,7 +53,7 @@ export class RunningCommand {
   constructor(words: readonly string[], { stdin = '', env, isTTY = false, defaultServer }: Surroundings = {}) {
     const [out, err]: [Buffer[], Buffer[]] = [[], []]
     this.ended = run(words, commandTable, {
-      stdin: Readable.from([Buffer.from(stdin)]),
+      stdin: stdin instanceof Readable ? stdin : Readable.from([Buffer.from(stdin)]),
       stdout: Object.assign(this.#collector(out), { isTTY }),
       stderr: this.#collector(err),
       // The default server may be the developer's own. A test that names none is refused.

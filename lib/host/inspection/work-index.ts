@@ -23,7 +23,7 @@ import { bytesOfData } from '../../model/tree/znode-data.js'
 import type { Clock } from '../../platform/clock.js'
 
 /** A change of a child is also a change of its parent, so every change of a recipe shows in one of these. */
-const PARTS = ['entries', 'taken', 'delayed', 'dead', 'state']
+const PARTS = ['entries', 'taken', 'delayed', 'dead', 'paused', 'state']
 /** Work is counted in names. Reading a znode or a recipe costs as much as this many. */
 const READ_COST = 20
 const SLICE_COST = 10_000
@@ -145,7 +145,8 @@ class WorkIndex {
       delayEnds.push(endOfDelay(name))
       yield 1
     }
-    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds }
+    const pausedAt = tree.get(joinPath(path, 'paused'))?.ctime
+    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds, pausedAt }
   }
 
   /** The names give the order of the items, so few znodes are read. */

@@ -23,7 +23,7 @@ export async function workReadings(
   const mayName = (recipe: Indexed<{ path: string }>) =>
     isReadable(tree, recipe, isPublic) && LABEL.test(recipe.figures.path)
   return [
-    ...labelled(queues, mayName).flatMap(([label, all]) => [...queueReadings(label, all)]),
+    ...labelled(queues, mayName).flatMap(([label, all]) => [...queueReadings(label, all, now)]),
     ...labelled(schedules, mayName).flatMap(([label, all]) => [...scheduleReadings(label, all, now)]),
   ]
 }
@@ -43,10 +43,15 @@ function labelled<Figures extends { readonly path: string }>(
   return others.length > 0 ? [...named, ['other', others]] : named
 }
 
-function* queueReadings(queue: string, all: readonly InspectedQueue[]): Generator<Reading> {
+function* queueReadings(queue: string, all: readonly InspectedQueue[], now: number): Generator<Reading> {
   for (const state of ['waiting', 'running', 'delayed', 'dead'] as const)
     yield value(`vivarium_queue_${state}_items`, combined(all, state, sum)!, { queue })
   yield value('vivarium_queue_oldest_age_seconds', combined(all, 'oldestMs', Math.max)! / 1000, { queue })
+  const pausedAt = combined(all, 'pausedAt', Math.min)
+  // A pause never reads 0, even if the leader's clock is ahead.
+  yield value('vivarium_queue_paused_seconds', pausedAt === undefined ? 0 : Math.max(1, now - pausedAt) / 1000, {
+    queue,
+  })
 }
 
 function* scheduleReadings(schedule: string, all: readonly InspectedSchedule[], now: number): Generator<Reading> {

@@ -22,7 +22,7 @@ describe('the metrics of background work (O9)', function () {
     return new Map(Array.from(lines, ([, name, value]) => [name!, Number(value)]))
   }
   /** Waiting, running, delayed and dead items, and the whole seconds of the oldest. */
-  const ofQueue = async (label = '/mails') => [...(await figures('queue', label)).values()].map(Math.floor)
+  const ofQueue = async (label = '/mails') => [...(await figures('queue', label)).values()].slice(0, 5).map(Math.floor)
   const ofSchedule = async () => Object.fromEntries(await figures('schedule', '/report'))
 
   async function run(job: ScheduledJob, options?: ScheduleOptions): Promise<void> {
@@ -77,6 +77,18 @@ describe('the metrics of background work (O9)', function () {
     for (const path of ['/a', '/b/q', '/c/q/entries']) await zk.setAcl(path, acl)
     expect((await ofQueue('other'))[0]).to.equal(5)
     expect(await ofQueue('/.*')).to.deep.equal([])
+  })
+
+  it('say for how long a queue has been paused', async () => {
+    const queue = new Queue(zk, '/mails')
+    const paused = async () => (await ensemble.peers.get(1)!.metrics()).vivarium_queue_paused_seconds.samples[0]!.value
+    await queue.put(1)
+    expect(await paused()).to.equal(0)
+    await queue.pause()
+    await ensemble.advance(90_000)
+    expect(await paused()).to.be.within(90, 91)
+    await queue.resume()
+    expect(await paused()).to.equal(0)
   })
 
   it("keep their labels beside an application's labels of the same names", async () => {

@@ -2,14 +2,11 @@
 import type { Client } from '../../../client/client.js'
 import { formatId } from '../../../model/ids.js'
 import type { Rows } from '../../../model/messages/inspection.js'
-import { isWithin } from '../../../model/tree/path.js'
 import type { LockView } from '../../../monitoring/admin/page/answers.js'
-import { inspect } from '../../../monitoring/admin/remote-members.js'
 import { locksView, readLocks } from '../../../monitoring/admin/views/lock-view.js'
-import { RecipeSearch } from '../../../monitoring/admin/views/recipe-search.js'
-import { ChildNames, ChildPreviews, type TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
-import { systemClock } from '../../../platform/clock.js'
+import type { TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
 import { aligned, type Output } from '../../output.js'
+import { readsBelow } from './reads-below.js'
 
 const CONTENDERS_MAX = 100
 
@@ -45,16 +42,4 @@ function contendersOf({ path: lock, kind, holders, waiters }: LockView) {
     ...holders.rows.map(each => ({ lock, state: kind === 'Bus service' ? 'serves' : 'holds', ...each })),
     ...waiters.rows.map(each => ({ lock, state: 'waits', ...each })),
   ]
-}
-
-/** The page's search matches any part of a path, and this one only a subtree. */
-function readsBelow(zk: Client, root: string): TreeReads {
-  const clock = systemClock()
-  const list: TreeReads['list'] = async (topic, filter) => [await inspect(zk, topic, filter)]
-  const find: TreeReads['find'] = async (kind, filter) => {
-    const found = await new RecipeSearch(clock).find({ zk, list }, kind, filter)
-    const rows = found.rows.filter(path => isWithin(path, root))
-    return { ...found, rows, total: found.total - (found.rows.length - rows.length) }
-  }
-  return { zk, list, find, previews: new ChildPreviews(), names: new ChildNames(clock), now: clock.wall() }
 }

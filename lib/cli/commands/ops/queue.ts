@@ -1,0 +1,72 @@
+/** `vivarium queue`: lists queues, and operates one. queue-operations.ts has the implementation. */
+import { type Command, command, OPTIONAL_PATH, PATH, subcommand } from '../../command.js'
+import { serverFlags } from '../../server-flags.js'
+
+const operations = () => import('./queue-operations.js')
+const hints = { NO_NODE: 'vivarium queue lists the queues' }
+const NO_QUEUE = { 2: 'there is no queue at PATH' }
+
+export const queueCommands: readonly Command[] = [
+  command({
+    name: 'queue',
+    knownAs: ['queues'],
+    summary: 'lists queues with their items, and shows which are paused',
+    operands: [OPTIONAL_PATH],
+    flags: serverFlags,
+    examples: ['vivarium queue', 'vivarium queue /queues --json'],
+    run: async call => (await operations()).listQueues(call),
+  }),
+  command({
+    name: 'queue',
+    summary: 'prints how many items of one queue are in each state',
+    operands: [subcommand('counts'), PATH],
+    flags: serverFlags,
+    examples: ['vivarium queue counts /queues/mails --json | jq .waiting'],
+    exitCodes: NO_QUEUE,
+    hints,
+    run: async call => (await operations()).showCounts(call),
+  }),
+  command({
+    name: 'queue',
+    summary: 'lets no worker take an item until the queue is resumed',
+    details: 'Running items finish, and puts go on. The pause outlasts restarts.',
+    operands: [subcommand('pause'), PATH],
+    flags: serverFlags,
+    writes: true,
+    examples: ['vivarium queue pause /queues/mails'],
+    hints,
+    run: async call => (await operations()).setPaused(call, true),
+  }),
+  command({
+    name: 'queue',
+    summary: 'ends the pause of a queue',
+    operands: [subcommand('resume'), PATH],
+    flags: serverFlags,
+    writes: true,
+    examples: ['vivarium queue resume /queues/mails'],
+    hints,
+    run: async call => (await operations()).setPaused(call, false),
+  }),
+  command({
+    name: 'queue',
+    summary: 'deletes the waiting and delayed items of a queue',
+    details: 'It asks first. Running items, dead letters and items that are put after the question stay.',
+    operands: [subcommand('purge'), PATH],
+    flags: { yes: { short: 'y', help: 'does not ask; needed without a terminal' }, ...serverFlags },
+    writes: true,
+    examples: ['vivarium queue purge /queues/mails', 'vivarium queue purge /queues/mails --yes --json'],
+    exitCodes: { 1: 'not confirmed, so nothing was deleted' },
+    hints,
+    run: async call => (await operations()).purge(call, call.flags.yes === true),
+  }),
+  command({
+    name: 'queue',
+    summary: 'returns the dead letters of a queue to its end',
+    operands: [subcommand('put-back'), PATH],
+    flags: serverFlags,
+    writes: true,
+    examples: ['vivarium queue put-back /queues/mails'],
+    hints,
+    run: async call => (await operations()).putBack(call),
+  }),
+]
