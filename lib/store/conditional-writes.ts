@@ -1,6 +1,7 @@
 /**
  * Finds out whether a store obeys the condition of a write. Some S3 servers ignore it, and two voters could then both
  * win. Any number of processes may check at once: the object `check` is never deleted, and its data never repeat.
+ * - Some servers check the condition and write in two steps. Only writes that race show that.
  * - After a failed call, the next check goes on at that step. From the first step, it would meet a rate limit again.
  * - If many processes use up the rate limit of `check`, each moves to a random object `check-N`.
  * - After other failures it alternates with `check-0`, so one broken object stops no start.
@@ -17,9 +18,14 @@ const SHARED = 'check'
 const SPARE_OBJECTS = 32
 const FAILURES_MAX = 3
 const NOT_IMPLEMENTED = 501
+/** So many writes race, in so many rounds. */
+const RACERS = 4
+const RACES = 3
 
 interface CheckOptions extends CallLimits {
   readonly logger?: Pick<Logger, 'warn'>
+  /** False for a directory, where the kernel decides a race. @default true */
+  readonly races?: boolean
 }
 
 interface Progress {
@@ -28,12 +34,13 @@ interface Progress {
   old?: string | undefined
   step: number
   failures?: number
+  refusesDeletes?: boolean
 }
 
 const interrupted = new WeakMap<Store, Progress>()
 
 /**
- * Takes six calls, and tries every permission that a member needs for objects. A failed delete is only logged.
+ * Takes six calls and 27 for the races, and tries every permission that a member needs for objects. A failed delete is only logged.
  * Rejects with BAD_OPTIONS if the store is unfit, and with STORE_FAILED if it does not answer or refuses.
  */
 export async function checkConditionalWrites(store: Store, limits: CheckOptions): Promise<void> {
@@ -69,10 +76,43 @@ async function runSteps(store: Store, limits: CheckOptions, progress: Progress):
   const [present, absent] = [progress.object, `${progress.object}-absent`]
   const read = async () =>
     (await callStore(`read "${present}"`, limits, signal => store.read(present, signal)))?.version
+  const remove = (name: string) => callStore(`delete "${name}"`, limits, signal => store.delete(name, signal))
   const write = (name: string, expected: string | undefined) =>
     callStore(`write "${name}"`, limits, signal => store.write(name, randomBytes(16), expected, signal))
   const mustRefuse = async (name: string, expected: string | undefined, what: string) => {
     if ((await write(name, expected)) !== undefined) throw unfit(`it has accepted a write that ${what}`)
+  }
+  /** Resolves with the winner's version. A winner's data are new, so no other write can have expected them. */
+  const race = async (name: string, expected: string | undefined) => {
+    const results = await Promise.allSettled(Array.from({ length: RACERS }, () => write(name, expected)))
+    const answered = results.flatMap(each => (each.status === 'fulfilled' ? [each.value] : []))
+    const winners = answered.filter(version => version !== undefined)
+    if (winners.length > 1) throw unfit(`it has accepted ${winners.length} concurrent writes that exclude each other`)
+    if (answered.length < 2) throw results.find(each => each.status === 'rejected')!.reason
+    return winners[0]
+  }
+  /** On a name of its own, so that it can race creates too, and meets no rate limit of the other rounds. */
+  const raceOnNew = async () => {
+    const name = `${SHARED}-race-${randomBytes(8).toString('hex')}`
+    try {
+      const created = await race(name, undefined)
+      if (created !== undefined) await race(name, created)
+    } finally {
+      // If it stays, it takes 16 bytes.
+      await remove(name).catch(() => {})
+    }
+  }
+  const raceOnPresent = async () => {
+    for (let round = 0; round < RACES; round++) await race(present, await read())
+  }
+  const races = async () => {
+    if (progress.refusesDeletes) return raceOnPresent()
+    const results = await Promise.allSettled(Array.from({ length: RACES }, raceOnNew))
+    const errors = results.flatMap(each => (each.status === 'rejected' ? [each.reason] : []))
+    const error = errors.find(each => hasCode(each, 'BAD_OPTIONS')) ?? errors[0]
+    if (error === undefined) return
+    if (!isLackOfRoom(error)) throw error
+    await raceOnPresent()
   }
 
   progress.old ??= (await read()) ?? (await write(present, undefined)) ?? (await read())
@@ -86,8 +126,9 @@ async function runSteps(store: Store, limits: CheckOptions, progress: Progress):
     () => mustRefuse(present, old, 'expects an old version'),
     () => mustRefuse(present, undefined, 'expects no object where there is one'),
     () =>
-      callStore(`delete "${absent}"`, limits, signal => store.delete(absent, signal)).catch(error => {
+      remove(absent).catch(error => {
         if (!hasCode(error, 'STORE_FAILED')) throw error
+        progress.refusesDeletes = true
         limits.logger?.warn(`${reasonIn(error)}. Until deletes work, old backups stay in the store`)
       }),
     () =>
@@ -95,6 +136,7 @@ async function runSteps(store: Store, limits: CheckOptions, progress: Progress):
         // A quota may refuse a new name before the store looks at the condition.
         if (!isLackOfRoom(error)) throw error
       }),
+    ...(limits.races === false ? [] : [races]),
   ]
   for (; progress.step < steps.length; progress.step++) {
     await steps[progress.step]!()

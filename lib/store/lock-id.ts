@@ -5,8 +5,9 @@
  */
 import { randomBytes } from 'node:crypto'
 
-export function newLockId(): string {
-  return `0${process.pid % 1e9}-${randomBytes(8).toString('hex')}`
+/** @param group up to eight hexadecimal digits, with which RANDOM begins */
+export function newLockId(group = ''): string {
+  return `0${process.pid % 1e9}-${group}${randomBytes(8).toString('hex').slice(group.length)}`
 }
 
 export function isLockId(id: string): boolean {

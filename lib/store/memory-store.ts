@@ -34,6 +34,7 @@ export class MemoryStore {
     }
     return {
       maxBytes: this.#maxBytes,
+      isInMemory: true,
       read: async (name, signal) => {
         check(name, signal)
         const object = this.#objects.get(name)

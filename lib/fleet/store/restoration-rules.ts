@@ -8,7 +8,7 @@ import type { MemberState } from '../../host/contracts/join-messages.js'
 import { CRC_START, crcText, crcValue } from '../../model/crc32.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { bootstrapIdField, bootstrapIdOf, originOf } from '../../model/members/lineage.js'
-import { RECORD_REPAIR_MS } from '../../model/timing.js'
+import { RECORD_READ_MS, RECORD_REPAIR_MS } from '../../model/timing.js'
 import { formatZxid, ZERO } from '../../model/zxid.js'
 import type { StoredBackup } from '../../store/stored-backups.js'
 import type { Found } from './fleet-store.js'
@@ -27,6 +27,10 @@ export interface RestorationFacts {
   readonly recover: string | undefined
   /** The ms since this peer last saw the store fail, or have a record. Infinite if it never has. */
   readonly emptyMs: number
+  /** A member of this store's fleet runs on this host. */
+  readonly hasFleetHere?: boolean
+  /** The ms since this peer first found the store empty, if a fleet on another host could use it. */
+  readonly sharedEmptyMs?: number | undefined
 }
 
 /**
@@ -43,6 +47,8 @@ export function restorationStep(facts: RestorationFacts): RestorationStep {
   if (found.version === undefined && backup === undefined) {
     if (hasMove && !hasData) return blockingCause('store-conflict', HAS_NOT_MOVED, BACK_TO_OLD_STORE)
     if (emptyMs < RECORD_REPAIR_MS) return blockingCause('store-waits', MAY_BE_EMPTIED)
+    if (facts.hasFleetHere) return blockingCause('store-waits', RUNS_HERE, STOP_IT)
+    if ((facts.sharedEmptyMs ?? FIRST_START_MS) < FIRST_START_MS) return blockingCause('joining', MAY_BE_NEW)
     return mayBegin && !hasData ? 'begin' : 'bootstrap'
   }
   if (hasData) return 'refuse'
@@ -50,6 +56,11 @@ export function restorationStep(facts: RestorationFacts): RestorationStep {
   return recover === token ? 'begin' : (whyNotRestored(found, backup, token) ?? 'replace')
 }
 
+/** A leader that reads the record in time has written it again by then. Each new fleet waits this long, once. */
+const FIRST_START_MS = RECORD_READ_MS + 1000
+const MAY_BE_NEW = `the store is empty. A fleet that runs gets ${FIRST_START_MS / 1000} s to write its record again`
+const RUNS_HERE = 'the store is empty, but a process on this host still runs the fleet that has used it'
+const STOP_IT = 'This instance joins that fleet once its record is back. To begin empty, stop all its instances first'
 const HAS_NOT_MOVED =
   'a fleet has begun to move to this store, and its data have not arrived. None of its members answers'
 const BACK_TO_OLD_STORE =

@@ -85,6 +85,12 @@ export class FileProcesses implements ProcessRegistry {
     }
   }
 
+  /** The ids of the other processes that may hold a lock. */
+  async others(): Promise<string[]> {
+    const entries = (await readdir(this.#root).catch(unlessMissing)) ?? []
+    return entries.filter(entry => isLockId(entry) && !this.#own.has(entry))
+  }
+
   /** Locks a new folder if the own one has been deleted or replaced. */
   repair(): Promise<void> {
     return this.#inTurn(async () => {

@@ -30,11 +30,12 @@ interface Place {
 const OVERLAYFS = 0x794c7630
 
 export class HostLocks implements ProcessLocks {
-  readonly #id = newLockId()
+  readonly #id: string
   readonly #places: readonly Place[]
 
   /** @param storeName keeps the stores apart, so that the many ends of one fleet do not evict those of another */
-  constructor(storeName: string, host: Host = thisHost()) {
+  constructor(storeName: string, host: Host = thisHost(), id = newLockId()) {
+    this.#id = id
     this.#places = [...new Set(host.temporaryFolders)].map(root => {
       const folder = join(root, `vivarium-locks-${process.getuid?.() ?? 'user'}`)
       return { folder, processes: new FileProcesses(join(folder, digest(storeName)), file => identityOf(file, host)) }
@@ -49,6 +50,11 @@ export class HostLocks implements ProcessLocks {
   async stateOf(id: string): Promise<ProcessState> {
     const states = await this.#inEach(processes => processes.stateOf(id))
     return states.includes('ended') ? 'ended' : states.includes('running') ? 'running' : 'missing'
+  }
+
+  /** The ids of the other processes that may hold a lock. */
+  async others(): Promise<string[]> {
+    return [...new Set((await this.#inEach(processes => processes.others())).flat())]
   }
 
   async close(): Promise<void> {
@@ -88,6 +94,6 @@ async function identityOf(file: string, host: Host): Promise<string> {
   return digest(`${kernel} ${isOverlay ? 0 : dev} ${ino} ${birthtimeNs}`)
 }
 
-function digest(text: string): string {
+export function digest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 32)
 }

@@ -1,10 +1,18 @@
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import * as sdk from '@aws-sdk/client-s3'
 import { expect } from 'chai'
 import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
 import { openPeerStore } from '../../../lib/store/peer-store.js'
+import { openClient } from '../../../lib/store/s3-client.js'
 import { S3Store } from '../../../lib/store/s3-store.js'
 import { Heard, refused, rejectionOf } from '../../support/refusal.js'
 import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
 import { SkippingClock } from '../../support/stores/skipping-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 
 const { signal } = new AbortController()
@@ -90,6 +98,50 @@ describe('the store at s3://', () => {
       }
       using bucket = await open({ onPut })
       expect((await rejectionOf(bucket.write('first'))).message).to.include('the outcome is unknown')
+    })
+})
+
+describe('the store at s3://, with an AWS profile', () => {
+  const rows: [string, string, NodeJS.ProcessEnv, string][] = [
+    ['its region', '[default]\nregion = eu-central-1', { AWS_ENDPOINT_URL: 'URL' }, 'eu-central-1'],
+    ['its endpoint', '[default]\nendpoint_url = URL', {}, 'us-east-1'],
+    [
+      'the region and the endpoint for S3 of a named one',
+      '[profile shop]\nregion = auto\naws_access_key_id = a\naws_secret_access_key = b\nservices = own\n[services own]\ns3 =\n  endpoint_url = URL',
+      { AWS_PROFILE: 'shop' },
+      'auto',
+    ],
+    ['the variable first', '[default]\nregion = auto\nendpoint_url = URL', { AWS_REGION: 'garage' }, 'garage'],
+  ]
+  for (const [what, config, variables, region] of rows)
+    it(`takes ${what}`, async () => {
+      const seen: string[] = []
+      const server = createServer(({ url, headers }, response) => {
+        seen.push(url!.split('?')[0]!, headers.authorization!.split('/')[2]!)
+        response.writeHead(404).end('<Error><Code>NoSuchKey</Code></Error>')
+      })
+      await once(server.listen(0, '127.0.0.1'), 'listening')
+      const url = `http://localhost:${(server.address() as AddressInfo).port}`
+      const [file, before] = [join(testFolder(), 'config'), { ...process.env }]
+      await writeFile(file, config.replace('URL', url))
+      for (const name of Object.keys(before)) if (name.startsWith('AWS_')) delete process.env[name]
+      const access = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test', AWS_EC2_METADATA_DISABLED: 'true' }
+      const files = { AWS_CONFIG_FILE: file, AWS_SHARED_CREDENTIALS_FILE: `${file}.none` }
+      Object.assign(process.env, access, files, JSON.parse(JSON.stringify(variables).replace('URL"}', `${url}"}`)))
+      const store = new S3Store({ bucket: 'bucket', prefix: '' })
+      try {
+        // Without the endpoint, a request would go to Amazon.
+        const { client, isAmazon } = await openClient(sdk)
+        client.destroy()
+        expect(isAmazon).to.equal(false)
+        await store.read('a', signal)
+        expect(seen).to.eql(['/bucket/a', region])
+      } finally {
+        await store.close()
+        server.close()
+        for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
+        Object.assign(process.env, before)
+      }
     })
 })
 

@@ -8,6 +8,7 @@ import { expect } from 'chai'
 import { writeAtomically } from '../../../lib/storage/level/directory/durable-file.js'
 import { restoreOwnerLater } from '../../../lib/storage/level/directory/file-owner.js'
 import { FileStore } from '../../../lib/store/file/file-store.js'
+import { FleetsOfHost } from '../../../lib/store/file/running-fleets.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
@@ -43,6 +44,21 @@ describe('a process with a store', function () {
     await program.line(/^holds/)
     return program
   }
+
+  it('begins no second fleet while a frozen member of a store that was deleted runs, and begins once that has ended', async () => {
+    const first = await holder({ VIVARIUM_STORE: url })
+    const fleets = new FleetsOfHost(url)
+    await until(() => fleets.isOnThisHost())
+    process.kill(first.child.pid!, 'SIGSTOP')
+    await rename(fileURLToPath(url), join(folder, 'deleted'))
+    const env = { VIVARIUM_SECRET: 'sixteen bytes or more', VIVARIUM_ADDRESS: '127.0.0.1', VIVARIUM_STORE: url }
+    const second = new RunningProgram(process.execPath, [script], { cwd: folder, env, input: true })
+    programs.push(second)
+    await second.line(/a process on this host still runs the fleet/)
+    expect(await new FleetsOfHost(`${url}-other`).isOnThisHost()).to.equal(false)
+    await first.kill()
+    await second.line(/^holds/)
+  })
 
   it("has ended only when its application has learnt of the death of the peer's thread", async () => {
     const [port] = await freePorts(1)

@@ -1,6 +1,12 @@
 /** Voters with disks that are killed, and return at new addresses. */
 import { expect } from 'chai'
-import type { Instance } from '../instance.js'
+import { decodeRecord, encodeRecord } from '../../../../../lib/fleet/store/record.js'
+import { bootstrapIdField } from '../../../../../lib/model/members/lineage.js'
+import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
+import { NEVER_ABORTS } from '../../../../../lib/platform/waits.js'
+import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'
+import { VirtualClock } from '../../../../support/virtual-clock.js'
+import { type Instance, SECRET } from '../instance.js'
 import type { Setting } from '../setting.js'
 import { storeRun } from '../store-run.js'
 import type { StoredFleet } from '../stored-fleet.js'
@@ -75,6 +81,31 @@ describe('voters that return at new addresses', function () {
     await restart(fleet, all)
     await fleet.pass(1500)
     fleet.store.objects.set(RECORD, old)
+    const written = all.map(each => recordWritesOf(fleet, each))
+    await fleet.pass(20_000)
+    expect(written.map(count => count())).to.eql([0, 0, 0])
+  })
+
+  story('do not write into the record of another ensemble', { proof: 'none' }, async fleet => {
+    const all = await fleet.begin(3)
+    await restart(fleet, all)
+    // They have registered, and find the other record only when they are about to write their addresses.
+    await fleet.until('E13', () => !all.every(({ machine }) => machine.host?.store) && 'they do not open')
+    for (const each of all) fleet.cutOff(each)
+    const keys = storeKeysOf([SECRET])
+    const store = new EncryptedStore(fleet.store.adapter(all[0]!.machine), {
+      secrets: () => keys,
+      clock: new VirtualClock(),
+    })
+    const { data, version } = (await store.read(RECORD, NEVER_ABORTS))!
+    const record = decodeRecord(data)!
+    const list = { ...record.list, ...bootstrapIdField('f'.repeat(32)) }
+    await store.write(
+      RECORD,
+      encodeRecord({ ...record, list, generation: record.generation + 1 }),
+      version,
+      NEVER_ABORTS,
+    )
     const written = all.map(each => recordWritesOf(fleet, each))
     await fleet.pass(20_000)
     expect(written.map(count => count())).to.eql([0, 0, 0])
