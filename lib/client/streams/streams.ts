@@ -11,12 +11,13 @@ import { withJsonForm } from '../../model/json-form.js'
 import { type DurabilityReport, lossesBetween, recordedLosses } from '../../model/messages/durability.js'
 import type { AddWatchMode } from '../../model/messages/request.js'
 import { type Zxid, zxidToBigint } from '../../model/zxid.js'
-import { warnOfIgnored } from '../../platform/ignored-options.js'
+import { refuseUnknown } from '../../platform/ignored-options.js'
 import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
 import type { Session } from '../session/session.js'
 import type { Chroot } from '../values/chroot.js'
-import { readNames } from '../values/client-options.js'
+import { badArguments, readNames } from '../values/client-options.js'
 import { type Codec, decodeState, tryDecode } from '../values/codec.js'
+import { deepFreeze } from '../values/frozen.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { awaitable } from './awaitable-stream.js'
 import { type ChangeRecord, type ChangesOptions, type FeedTarget, followChanges } from './changes.js'
@@ -169,7 +170,9 @@ export class Streams {
             const clientPath = chroot.toClient(serverPath)
             let znode = decoded.get(entry)
             if (znode === undefined) {
-              znode = { ...decode(entry.data, clientPath), stat: toStat(entry.stat) }
+              // Later states share it.
+              znode = Object.freeze({ ...decode(entry.data, clientPath), stat: toStat(entry.stat) })
+              deepFreeze(znode.value)
               decoded.set(entry, znode)
             }
             znodes.set(clientPath, znode)
@@ -217,13 +220,11 @@ export class Streams {
     return this.#exposed(`changes$ ${target.path}`, records)
   }
 
-  /** Earlier releases accepted any options, so a wrong one gets a warning. */
   #decoder<T>(name: string, codec: Codec<T>, options: unknown) {
-    const { channel } = this.#session
     const onInvalid: unknown = (options as StateOptions | undefined)?.onInvalid
-    warnOfIgnored(channel, name, options, STATE_OPTIONS)
+    refuseUnknown(name, options, STATE_OPTIONS)
     if (onInvalid !== undefined && onInvalid !== 'report')
-      channel.warn?.(`${name} ignores this value of onInvalid. It has only 'report'`, { onInvalid })
+      throw badArguments(`${name}: onInvalid must be 'report', or be left out`)
     return (data: Uint8Array | null, path: string) => {
       if (onInvalid === 'report') return tryDecode(codec, data, path)
       try {
