@@ -1,9 +1,9 @@
 /**
  * Keeps an instance of `start()` from running on its defaults by accident (C28).
  *
- * - Settings, mirrors and flags that have no data wait for the first session. All share one deadline.
- * - The deadline fails no call, because a service may start without a quorum.
- * - What goes on without data is logged, and keeps the instance unready until it is loaded or closed.
+ * - Settings, mirrors and flags that have no data wait for them. A call with a timeout then goes on, and its reads throw.
+ * - A path that is still missing at the shared deadline, or that goes on without data, is logged. It keeps the instance
+ *   unready until it is loaded or closed.
  */
 
 import type { ClientInternals, FirstLoad, LoadingMirror, SessionWait } from '../client/session/client-internals.js'
@@ -18,32 +18,32 @@ function aclStep(path: string): string {
 }
 
 export class StartedFirstLoad implements FirstLoad {
+  readonly isTakingOver: boolean
   readonly #internals: ClientInternals
   readonly #deadline: number
   readonly #stopping: AbortSignal
   readonly #missing = new Set<{ readonly path: string; readonly mirror: LoadingMirror | undefined }>()
 
-  /** @param deadline on the client's clock */
-  constructor(internals: ClientInternals, deadline: number, stopping: AbortSignal) {
+  /** @param leftMs until the shared deadline. Undefined in a takeover. */
+  constructor(internals: ClientInternals, leftMs: number | undefined, stopping: AbortSignal) {
     this.#internals = internals
-    this.#deadline = deadline
+    this.isTakingOver = leftMs === undefined
+    this.#deadline = internals.clock.now() + (leftMs ?? 0)
     this.#stopping = stopping
   }
 
-  async wait(mirror: LoadingMirror, { signal, deadline = this.#deadline }: SessionWait): Promise<void> {
+  async wait(mirror: LoadingMirror, { signal, deadline = Number.POSITIVE_INFINITY }: SessionWait): Promise<void> {
     const { path } = mirror
-    const ms = Math.min(deadline, this.#deadline) - this.#internals.clock.now()
-    if (ms > 0 && !this.#stopping.aborted) await this.#joined(mirror, ms, signal)
-    if (signal?.aborted)
-      throw new ZooKeeperError('ABORTED', `loading ${path}: aborted by its signal`, { path, cause: signal.reason })
-    // A stop during the start is no failure, and a rejection would end most programs with the exit code 1.
-    if (this.#stopping.aborted && !hasCode(this.#stopping.reason, 'ABORTED')) throw this.#stopping.reason
+    // A restored replica has data before it serves. With the session the mirror is live, as after a quick join.
+    const joined = (signal: AbortSignal) => Promise.all([mirror.ready, this.#internals.nextSession({ signal })])
+    await this.#until(path, joined, Math.min(deadline, this.#deadline), signal)
     if (mirror.state !== 'loading') return
-    const message = `${path} is not loaded, so its defaults apply. This instance is unready until it has the fleet's values`
+    const message = `${path} is not loaded. This instance is unready until it has the fleet's values`
     const fields = { ...causeFields('not-loaded'), ...(mirror.refusal?.() && { next: aclStep(path) }) }
     if (!this.#paths.includes(path)) this.#internals.warn(message, fields)
     const release = this.keepUnready(path, mirror)
     mirror.ready.then(release, release)
+    if (!this.isTakingOver) await this.#until(path, () => mirror.ready, deadline, signal)
   }
 
   keepUnready(path: string, mirror?: LoadingMirror): () => void {
@@ -66,17 +66,30 @@ export class StartedFirstLoad implements FirstLoad {
     return [...new Set([...this.#missing].map(({ path }) => path))]
   }
 
-  /** A restored replica has data before it serves. With the session the mirror is live, as after a quick join. */
-  #joined(mirror: LoadingMirror, ms: number, signal: AbortSignal | undefined): Promise<unknown> {
+  /** Resolves with the work, at the deadline, or at a stop. */
+  async #until(
+    path: string,
+    work: (done: AbortSignal) => Promise<unknown>,
+    deadline: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const { clock } = this.#internals
+    const ms = deadline - clock.now()
+    const limits = { ms: Number.isFinite(ms) ? ms : undefined, signal, isAwaited: true }
     const atLimit = () => undefined
-    return waitFor<unknown>(this.#internals.clock, { ms, signal, isAwaited: true }, atLimit, (resolve, reject) => {
-      const done = new AbortController()
-      Promise.all([mirror.ready, this.#internals.nextSession({ signal: done.signal })]).then(resolve, reject)
-      const unlisten = onAbort(this.#stopping, () => resolve(undefined))
-      return () => {
-        unlisten()
-        done.abort()
-      }
-    })
+    if (ms > 0 && !this.#stopping.aborted)
+      await waitFor<unknown>(clock, limits, atLimit, (resolve, reject) => {
+        const done = new AbortController()
+        work(done.signal).then(resolve, reject)
+        const unlisten = onAbort(this.#stopping, () => resolve(undefined))
+        return () => {
+          unlisten()
+          done.abort()
+        }
+      })
+    if (signal?.aborted)
+      throw new ZooKeeperError('ABORTED', `loading ${path}: aborted by its signal`, { path, cause: signal.reason })
+    // A stop during the start is no failure, and a rejection would end most programs with the exit code 1.
+    if (this.#stopping.aborted && !hasCode(this.#stopping.reason, 'ABORTED')) throw this.#stopping.reason
   }
 }

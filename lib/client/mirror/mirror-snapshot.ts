@@ -1,4 +1,5 @@
 /** The state of a mirror at one moment. It never changes, and shares its values with the mirror. */
+import { ZooKeeperError } from '../../model/errors.js'
 import type { MirroredZnode } from './mirror-copy.js'
 import type { MapSnapshot } from './versioned-map.js'
 
@@ -21,10 +22,12 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
   readonly zxid: bigint
   readonly #znodes: MapSnapshot<MirroredZnode<T>>
   readonly #change: MirrorChange
+  readonly #throwsInvalid: boolean
   #entries: readonly (readonly [string, MirroredZnode<T>])[] | undefined
 
   /** @internal Snapshots come from `mirror.snapshot()`. */
-  constructor(zxid: bigint, znodes: MapSnapshot<MirroredZnode<T>>, change: MirrorChange) {
+  constructor(zxid: bigint, znodes: MapSnapshot<MirroredZnode<T>>, change: MirrorChange, throwsInvalid = false) {
+    this.#throwsInvalid = throwsInvalid
     this.zxid = zxid
     this.#znodes = znodes
     this.#change = change
@@ -39,9 +42,10 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
     return this.#znodes.size - (this.has('') ? 1 : 0)
   }
 
-  /** The value of a znode, undefined if there is none. @example flags.get('dark') */
+  /** The value of a znode, undefined if there is none. Throws as `Mirror.get` does. @example flags.get('dark') */
   get(name: string): T | undefined {
-    return this.#znodes.get(name)?.value
+    const znode = this.#znodes.get(name)
+    return this.#throwsInvalid ? validValue(znode) : znode?.value
   }
 
   /** Whether the znode exists, with or without a value. @example flags.has('dark') */
@@ -87,4 +91,15 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
     }
     return this.#entries
   }
+}
+
+/** Throws for a znode that has never had a valid value. */
+export function validValue<T>(znode: MirroredZnode<T> | undefined): T | undefined {
+  if (znode?.invalid !== undefined && znode.value === undefined) throw unreadable(znode.invalid)
+  return znode?.value
+}
+
+/** The error of a read with `onInvalid: 'throw'`. It is a copy, so that its stack names the reader. */
+export function unreadable({ code, reason, path, issues, cause }: ZooKeeperError): ZooKeeperError {
+  return new ZooKeeperError(code, reason, { path, issues, cause })
 }

@@ -1,6 +1,6 @@
 /** What a shared value and a shared map have in common: the state and the lifetime of their mirror. */
 import type { Observable } from 'rxjs'
-import { ZooKeeperError } from '../../model/errors.js'
+import type { ZooKeeperError } from '../../model/errors.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
 import type { ZnodeWriter } from './znode-writer.js'
 
@@ -55,9 +55,4 @@ export class SharedZnodes implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
-}
-
-/** The error of a read with `onInvalid: 'throw'`. It is a copy, so that its stack names the reader. */
-export function unreadable({ code, reason, path, issues, cause }: ZooKeeperError): ZooKeeperError {
-  return new ZooKeeperError(code, reason, { path, issues, cause })
 }

@@ -5,8 +5,6 @@ import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 export function onePeer(options: ClientOptions<unknown> = {}) {
   const world = {
     ...({} as { ensemble: Ensemble; zk: Client<unknown>; warnings: string[] }),
-    /** The warnings, with the word `codec` for that of a schema that converts. */
-    warned: (): string[] => world.warnings.map(each => (each.includes('Convert in a codec') ? 'codec' : each)),
     stored: async (path: string): Promise<unknown> => (await world.zk.get(path)).value,
   }
   beforeEach(async () => {

@@ -1,6 +1,7 @@
 /** Random edits of a schema's output, and the four usual ways to apply one. */
 import { produce } from 'immer'
-import { converts, type Draw, randomStored, type Shape, schemaOf, type Value } from './schemas.js'
+import { LIBRARIES, type Value } from './libraries.js'
+import { converts, type Draw, parse, randomStored, type Shape, schemaOf } from './schemas.js'
 
 /** Changes one object or list in place. */
 interface Step {
@@ -13,7 +14,7 @@ export interface Edit {
   readonly steps: Step[]
   /** It makes a value for a converted field, so no stored form may exist. */
   needsInput: boolean
-  /** It changes an item without an `id`. */
+  /** It changes, or removes and adds, items without an `id`. */
   lacksId: boolean
 }
 
@@ -30,9 +31,14 @@ export function randomEdit(whole: Shape, output: Value, draw: Draw): Edit {
       for (const at of changed) visit(shape.item, value[at], [...path, at])
       edit.lacksId ||= changed.length > 0 && shape.item.key !== 'id'
       const at = draw(value.length)
-      if (draw(4) === 0) add(`remove ${at}`, list => list.splice(at, 1))
+      const removes = draw(4) === 0
+      if (removes) add(`remove ${at}`, list => list.splice(at, 1))
       if (draw(converts(shape) ? 12 : 3) === 0) {
-        const item = schemaOf(shape.item, 'older').parse(JSON.parse(JSON.stringify(randomStored(shape.item, draw))))
+        const item = parse(
+          schemaOf(LIBRARIES.valibot, shape.item, 'older'),
+          JSON.parse(JSON.stringify(randomStored(shape.item, draw))),
+        )
+        edit.lacksId ||= removes && shape.item.key !== 'id'
         add(`insert at ${at}`, list => list.splice(at, 0, structuredClone(item)), converts(shape))
       }
       if (draw(4) === 0) add('reverse', list => list.reverse())

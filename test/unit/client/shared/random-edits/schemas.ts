@@ -1,42 +1,34 @@
 /** Random schemas in two versions, and values that the newer one has stored. */
-import * as z from 'zod'
+import type { Library, Value } from './libraries.js'
 
-// biome-ignore lint/suspicious/noExplicitAny: the schemas are random
-export type Value = any
 /** A whole number from 0, and below the bound. */
 export type Draw = (bound: number) => number
 
 interface Field {
   /** Undefined if only the newer version has the field. */
-  readonly older: z.ZodType | undefined
-  readonly newer?: z.ZodType
+  readonly older: ((library: Library) => Value) | undefined
+  readonly newer?: (library: Library) => Value
   readonly stored: (draw: Draw) => unknown
 }
 
-const milliseconds = z.number().transform(seconds => seconds * 1000)
+const milliseconds = (z: Library) => z.transform(z.number, seconds => seconds * 1000)
 const FIELDS = {
   hold: { older: milliseconds, stored: draw => [1, 2, 1000][draw(3)] },
-  wait: { older: milliseconds.default(5000), stored: draw => [undefined, 7][draw(2)] },
-  port: { older: z.string().transform(Number), stored: draw => `${80 + draw(3)}` },
-  tags: { older: z.array(z.string()).transform(all => new Set(all)), stored: draw => ['a', 'b'].slice(draw(3)) },
-  at: { older: z.coerce.date(), stored: draw => new Date(draw(3)).toISOString() },
-  hall: { older: z.string().default('east'), stored: draw => [undefined, 'east', 'west'][draw(3)] },
-  note: { older: z.string().optional(), stored: draw => [undefined, 'x'][draw(2)] },
+  wait: { older: z => z.withDefault(milliseconds(z), 5), stored: draw => [undefined, 7][draw(2)] },
+  port: { older: z => z.transform(z.string, text => Number(text)), stored: draw => `${80 + draw(3)}` },
+  tags: { older: z => z.transform(z.array(z.string), all => new Set(all)), stored: draw => ['a', 'b'].slice(draw(3)) },
+  at: { older: z => z.transform(z.string, text => new Date(text)), stored: draw => new Date(draw(3)).toISOString() },
+  hall: { older: z => z.withDefault(z.string, 'east'), stored: draw => [undefined, 'east', 'west'][draw(3)] },
+  note: { older: z => z.optional(z.string), stored: draw => [undefined, 'x'][draw(2)] },
   state: {
-    older: z.enum(['new']).catch('new'),
-    newer: z.string(),
+    older: z => z.transform(z.string, () => 'new'),
+    newer: z => z.string,
     stored: draw => (draw(3) ? `s${draw(1e6)}` : 'new'),
   },
-  card: { older: undefined, newer: z.number().optional(), stored: draw => draw(1e6) },
+  card: { older: undefined, newer: z => z.optional(z.number), stored: draw => draw(1e6) },
 } satisfies Record<string, Field>
 
-/** For each converted field, its stored form. */
-const INVERSES: Record<string, (read: Value) => unknown> = {
-  hold: ms => ms / 1000,
-  wait: ms => ms / 1000,
-  port: String,
-  tags: all => [...all],
-}
+const CONVERTED = ['hold', 'wait', 'port', 'tags']
 
 /** Each object has a `count`. */
 export interface ObjectShape {
@@ -62,24 +54,29 @@ export function randomShape(draw: Draw, depth = 0): Shape {
   return draw(3) === 0 ? object : { item: object, isSorted: draw(3) === 0 }
 }
 
-export function schemaOf(shape: Shape, version: 'older' | 'newer', isLoose = false): z.ZodType<Value, Value> {
+export function schemaOf(z: Library, shape: Shape, version: 'older' | 'newer'): Value {
   if ('item' in shape) {
-    const list = z.array(schemaOf(shape.item, version, isLoose))
-    return shape.isSorted ? list.transform(all => all.toSorted((a, b) => b.count - a.count)) : list
+    const list = z.array(schemaOf(z, shape.item, version))
+    return shape.isSorted ? z.transform(list, (all: Value[]) => all.toSorted((a, b) => b.count - a.count)) : list
   }
-  const fields = shape.fields.map(name => [name, (FIELDS[name] as Field)[version] ?? FIELDS[name].older])
-  const object = (isLoose ? z.looseObject : z.object)({
-    count: z.number(),
-    ...Object.fromEntries(fields.filter(([, schema]) => schema)),
-    [shape.key]: z.number(),
-    ...(shape.inner && { inner: schemaOf(shape.inner, version, isLoose) }),
-  })
+  const known = shape.fields.map(name => [name, ((FIELDS[name] as Field)[version] ?? FIELDS[name].older)?.(z)])
+  const fields = {
+    count: z.number,
+    ...Object.fromEntries(known.filter(([, schema]) => schema)),
+    [shape.key]: z.number,
+    ...(shape.inner && { inner: schemaOf(z, shape.inner, version) }),
+  }
   const variant = (plan: string, users: number) =>
-    object.extend({ plan: z.literal(plan), users: z.number().default(users) })
-  const whole: z.ZodType<Value> = shape.isUnion
-    ? z.discriminatedUnion('plan', [variant('free', 1), variant('pro', 10)])
-    : object
-  return shape.isDerived ? whole.transform(each => ({ ...each, isOdd: each.count % 2 === 1 })) : whole
+    z.object({ ...fields, plan: z.literal(plan), users: z.withDefault(z.number, users) })
+  const whole = shape.isUnion ? z.union([variant('free', 1), variant('pro', 10)]) : z.object(fields)
+  return shape.isDerived ? z.transform(whole, each => ({ ...each, isOdd: each.count % 2 === 1 })) : whole
+}
+
+/** The output for a valid value. */
+export function parse(schema: Value, stored: unknown): Value {
+  const { value, issues } = schema['~standard'].validate(structuredClone(stored))
+  if (issues) throw new Error(`not valid: ${JSON.stringify(issues)}`)
+  return value
 }
 
 export function randomStored(shape: Shape, draw: Draw): Value {
@@ -111,29 +108,12 @@ export function asRead(shape: Shape, value: Value): Value {
 export function converts(shape: Shape | undefined): boolean {
   if (shape === undefined) return false
   if ('item' in shape) return converts(shape.item)
-  return shape.fields.some(name => name in INVERSES) || converts(shape.inner)
+  return shape.fields.some(name => CONVERTED.includes(name)) || converts(shape.inner)
 }
 
 /** The shape without conversions, and with an `id` in each item. */
 export function checkingShape(shape: Shape): Shape {
   if ('item' in shape) return { ...shape, item: checkingShape(shape.item) as ObjectShape }
-  const fields = shape.fields.filter(name => !(name in INVERSES))
+  const fields = shape.fields.filter(name => !CONVERTED.includes(name))
   return { ...shape, fields, key: 'id', ...(shape.inner && { inner: checkingShape(shape.inner) }) }
-}
-
-/** The shape without its fallback, which has no inverse. */
-export function twoWayShape(shape: Shape): Shape {
-  if ('item' in shape) return { ...shape, item: twoWayShape(shape.item) as ObjectShape }
-  const fields = shape.fields.filter(name => name !== 'state')
-  return { ...shape, fields, ...(shape.inner && { inner: twoWayShape(shape.inner) }) }
-}
-
-/** It converts as the older schema does, and passes unknown fields. */
-export function twoWayCodec(shape: Shape) {
-  const schema = schemaOf(shape, 'older', true)
-  return {
-    name: 'two-way',
-    encode: (value: Value) => Buffer.from(JSON.stringify(value, (name, part) => INVERSES[name]?.(part) ?? part)),
-    decode: (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString())),
-  }
 }
