@@ -15,7 +15,7 @@ export const CLEAN_EXIT = { code: 0, signal: null }
 /** Call it in a `describe`. Its tests share the folder of the programs. */
 export function followPage(page: string, ports: readonly number[]) {
   // Inside the package, so that 'vivarium' resolves to the package by its own name, as in an application.
-  const folder = join(root, 'dist', basename(page, '.md'))
+  const folder = join(root, 'dist', `page-${basename(page, '.md')}`)
   const commands = new Map<string, string[]>()
   const started: RunningProgram[] = []
   let base: number
@@ -34,7 +34,7 @@ export function followPage(page: string, ports: readonly number[]) {
     builtFile('lib', 'index.js')
     mkdirSync(folder, { recursive: true })
     base = await freeBasePort(ports.length)
-    const text = textOf(page).replaceAll(new RegExp(`\\b(${ports.join('|')})\\b`, 'g'), shown => `${portOf(+shown)}`)
+    const text = textOf(page).replaceAll(/\b\d+\b/g, shown => (ports.includes(+shown) ? `${portOf(+shown)}` : shown))
     for (const [, mark, name, block] of text.matchAll(/<!-- (saved|commands): (\S+) -->\n```\w+\n([\s\S]*?)\n```/g)) {
       if (mark === 'saved') writeFileSync(join(folder, name!), `${block}\n`)
       else commands.set(name!, block!.split('\n'))

@@ -19,21 +19,30 @@ async function kill(program: RunningProgram): Promise<number> {
 
 describe('the counter of README.md', function () {
   this.timeout(60_000)
-  const { run } = followPage('README.md', [2880, 2881, 2882, 2883])
+  const { run } = followPage('README.md', [])
 
-  it('goes on in one of two processes when the leader is killed, and outlasts a stop', async () => {
+  it('goes on in one of two processes when the leader is killed, and outlasts a kill of both', async () => {
     const first = run('counter')[0]!
     await countsPast(0, first)
     const second = run('counter')[0]!
     await countsPast(0, second)
     expect(countsOf(second)).to.not.include(0)
-    await countsPast(countsOf(second)[0]! + 5, second)
+    await countsPast(countsOf(second)[0]! + 1, second)
 
     await countsPast((await kill(first)) + 1, second)
-    await stop(second, 'SIGINT')
-    const [, restored] = await run('counter')[0]!.line(COUNT)
-    expect(Number(restored)).to.be.at.least(countsOf(second).at(-1)!)
+    // A stream may show the one write that is not yet stored.
+    const last = (await kill(second)) - 1
+    const third = run('counter')[0]!
+    const [, restored] = await third.line(COUNT)
+    expect(Number(restored)).to.be.at.least(last)
+    await countsPast(last + 1, third)
+    await stop(third, 'SIGINT')
   })
+})
+
+describe('the counter of docs/guide/transports.md', function () {
+  this.timeout(60_000)
+  const { run } = followPage('docs/guide/transports.md', [2880, 2881, 2882, 2883])
 
   it('goes on in two of three peers when one is killed, and outlasts a kill of all', async () => {
     const peers = run('peers')

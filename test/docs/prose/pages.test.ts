@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { silenceReasons } from '../../../lib/model/health-causes.js'
 import { sourcesIn } from '../../architecture/source-files.js'
 import { root } from '../../support/built.js'
-import { filesNamedIn, programsOf, proseOf } from '../markdown.js'
+import { filesNamedIn, proseOf } from '../markdown.js'
 import { pages, textOf } from '../page-list.js'
 
 /** Prose must name the peer, client or caller. */
@@ -25,13 +25,6 @@ for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md', 'test/README.m
     })
   })
 }
-
-describe('README.md', () => {
-  it('begins with the program that guide/readme.test.ts runs', () => {
-    const [first] = programsOf(textOf('README.md'))
-    expect(first?.marks.get('saved')).to.equal('counter.mjs')
-  })
-})
 
 describe('the map in lib/README.md', () => {
   const named = [...textOf('lib/README.md').matchAll(/`([\w/-]+\/)`/g)].map(found => found[1]!)

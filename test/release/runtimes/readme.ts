@@ -31,7 +31,7 @@ for (let round = 0; round < 2; round++) {
 }`
 
 const programs = [
-  ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => marks.has('file')),
+  ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => marks.has('run')),
   ...programsOf(textOf('docs/guide/transports.md')).filter(({ marks }) => marks.has('run')),
   ...programsOf(textOf('docs/guide/groups.md')).filter(({ marks }) => marks.has('members')),
 ]
@@ -98,8 +98,8 @@ describe('the programs of the README', function () {
         it(`program ${index + 1} prints what its page shows`, () =>
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
-      it('the first program counts', async () => {
-        write(folder, { 'main.mjs': programsOf(textOf('README.md'))[0]!.text })
+      it('the counter counts', async () => {
+        write(folder, { 'main.mjs': programsOf(textOf('README.md'))[1]!.text })
         started.push(new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder }))
         await started[0]!.line(/^count: 2$/)
       })
