@@ -1,6 +1,7 @@
 /** `adminHandler`. It validates the options at once, and loads the rest of the admin page at the first request. */
 import type { OpenedPeer } from '../../host/peer.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { whyGuessable } from '../../platform/auth/guessable-secret.js'
 import { type Checks, checkOptions, isObject, must, trueOrFalse } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { isStarted, remoteOf, type StartedClient } from '../../start/started-client.js'
@@ -37,6 +38,10 @@ const checks: Checks<AdminOptions> = {
 /** @throws BAD_OPTIONS, with all validation errors. None shows a value, since it may be the token. */
 export function checkAdminOptions(options: AdminOptions): void {
   checkOptions('admin page', options, checks)
+  const why = options.token === undefined ? undefined : whyGuessable(options.token)
+  if (why === undefined) return
+  const remedy = 'Leave it out for a random one, or make one with "openssl rand -base64 32"'
+  throw new ZooKeeperError('BAD_OPTIONS', `admin page: the token ${why}, so others can guess it. ${remedy}`)
 }
 
 /** 192 random bits. */

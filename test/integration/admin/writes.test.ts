@@ -1,6 +1,7 @@
 /** The one path of the admin page's changes, at its API: the check, conflicts, and repeated attempts. */
 import { expect } from 'chai'
 import { type Client, digestOf, op, type Peer, settings, text } from '../../../lib/index.js'
+import { adminHandler } from '../../../lib/monitoring/index.js'
 import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.js'
 
 describe('a change by the admin page', function () {
@@ -86,6 +87,11 @@ describe('a change by the admin page', function () {
       expect((await zk.getAcl(path)).acl).to.deep.equal(acl)
     for (const path of ['/ ', '/name '])
       expect(outcomeOf(await site.change('create', { path }))).to.equal('400 BAD_ARGUMENTS')
+  })
+
+  it('is not open to a token that others can guess', () => {
+    for (const token of ['$(ADMIN_TOKEN_OF_SHOP)', '/run/secrets/admin-token', 'a'.repeat(16)])
+      expect(() => adminHandler(peer, { token }), token).to.throw('so others can guess it')
   })
 
   it('fails with a sentence, which names no call of the client', async () => {
