@@ -44,7 +44,7 @@ a:hover { text-decoration-color: currentColor; }
 code, pre, textarea, .name { font-family: var(--mono); font-size: 0.9em; }
 .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 :focus-visible { outline: 2px solid var(--info); outline-offset: 2px; }
-:is(h1, h2, h3, .note):focus { outline: none; }
+:is(h1, h2, h3, .note, [role='status']):focus { outline: none; }
 .soft { color: var(--soft); }
 .stale { filter: grayscale(1); }
 .spoken, .skip:not(:focus) { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
@@ -127,6 +127,7 @@ td .error { min-width: 12rem; white-space: normal; }
   nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.4rem 0.45rem; }
   .card { padding: 0.8rem; }
   .actions { flex-direction: column; }
+  td:has(> .actions), table:has(.actions) th:last-child { position: static; }
   .finder { flex: 1 0 100%; }
   button, select { padding-inline: 0.55rem; }
   th, td { padding-inline: 0.3rem; }
@@ -233,7 +234,7 @@ pre.diff { padding-inline: 0; }
 @media (max-width: 40rem) {
   .history thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
   .history tbody tr { display: flex; flex-wrap: wrap; align-items: baseline; border-top: 1px solid var(--line); }
-  .history td, .history td:has(> .actions) { position: static; border: 0; }
+  .history td { border: 0; }
   .history td:nth-child(3) { max-width: 100%; }
   .history td:last-child { margin-left: auto; }
   .history .name { white-space: pre-wrap; }

@@ -133,7 +133,9 @@ export function listen(parameters: Parameters, listener: Listener): () => void {
       for await (const [, name, data] of eventsIn(body!, heard)) if (!isOver) listener.event(name!, JSON.parse(data!))
     } catch (error) {
       if (error instanceof Failed) failure = error
-      else if (!attempt.signal.aborted) failure = { code: 'NO_ANSWER', message: `${error}` }
+      // A broken connection is a TypeError, whose text names no cause.
+      else if (!attempt.signal.aborted && !(error instanceof TypeError))
+        failure = { code: 'NO_ANSWER', message: `${error}` }
       attempt.abort()
     }
     if (isOver) return
