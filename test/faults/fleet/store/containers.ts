@@ -20,6 +20,13 @@ const OWN_TEMPORARY_FOLDER = [
   'mount -t tmpfs none /dev/shm && TMPDIR=$(printenv HOST_TMP || echo /dev/shm) exec "$@"',
   'container',
 ]
+/** A member refuses a store in its container's own file system. */
+const WITH_VOLUME = [
+  'sh',
+  '-c',
+  'if [ -n "$VOLUME" ]; then mount --bind "$VOLUME" "$VOLUME"; fi && exec "$@"',
+  'container',
+]
 
 export async function onFiles(trial: Trial): Promise<Platform> {
   const directory = join(trial.directory, 'store')
@@ -31,7 +38,7 @@ export async function onFiles(trial: Trial): Promise<Platform> {
   await mkdir(directory)
   // Outside a container, members with such a store listen at loopback. The test has its own `/run`.
   await writeFile('/run/.containerenv', '')
-  return new Containers(trial, await openStore(url), { refuses }, { VIVARIUM_STORE: url })
+  return new Containers(trial, await openStore(url), { refuses }, { VIVARIUM_STORE: url, VOLUME: directory })
 }
 
 export async function onS3(trial: Trial, server: Minio, prefix: string): Promise<Platform> {
@@ -95,7 +102,7 @@ class Containers implements Platform {
   async #add(count: number): Promise<void> {
     const trial = this.#trial
     const machines = await Promise.all(Array.from({ length: count }, () => trial.site.machine()))
-    const command = [...OWN_TEMPORARY_FOLDER, ...WITHOUT_OVERRIDE, ...MEMBER]
+    const command = [...OWN_TEMPORARY_FOLDER, ...WITH_VOLUME, ...WITHOUT_OVERRIDE, ...MEMBER]
     const launch = { command, env: { ...this.#env, ...this.#variables }, ipc: true }
     await Promise.all(
       machines.map(machine => trial.admit(trial.start({ ...launch, name: `shop-${++this.#started}`, machine }))),
