@@ -83,7 +83,7 @@ function inspectMember(peer: StatusSource): InspectedMember {
   const acked = new Map(leadership?.learners.map(learner => [learner.peer, formatZxid(learner.acked)]))
   return {
     ...{ id, ensemble, state, role, serving, leader, epoch, clients },
-    ...{ host: peer.hostname, release: RELEASE },
+    ...{ host: peer.hostname ?? 'unknown', release: RELEASE },
     applied: formatZxid(replica.zxid),
     znodes: replica.tree.size,
     sessions: replica.sessions.size,

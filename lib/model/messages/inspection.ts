@@ -42,8 +42,8 @@ export interface InspectedLink {
   readonly address: string
   readonly votes: boolean
   readonly connected: boolean
-  /** False between two members that do not vote, which need no link. Earlier releases omit it. */
-  readonly needed?: boolean
+  /** False between two members that do not vote, which need no link. */
+  readonly needed: boolean
   /** It does not vote, and autopilot may give it a vote. */
   readonly standby?: boolean | undefined
   /** Its option `service`. */
@@ -77,9 +77,9 @@ export interface Activity {
 export interface InspectedMember {
   readonly id: number
   readonly ensemble: string
-  /** The name of its machine or pod, and its version of vivarium. Releases up to 0.3 omit both. */
-  readonly host?: string | undefined
-  readonly release?: string | undefined
+  /** The name of its machine or pod, and its version of vivarium. */
+  readonly host: string
+  readonly release: string
   readonly state: string
   readonly role: string
   readonly serving: boolean
@@ -91,11 +91,10 @@ export interface InspectedMember {
   readonly clients: number
   readonly watches: number
   readonly causes: readonly HealthCause[]
-  /** Earlier releases omit it. */
-  readonly safeToStop?: boolean
-  /** Absent while it does not serve or knows of no quorum, and in earlier releases. */
+  readonly safeToStop: boolean
+  /** Absent while it does not serve or knows of no quorum. */
   readonly quorum?: InspectedQuorum | undefined
-  /** Absent with `metrics: false`, and in earlier releases. */
+  /** Absent with `metrics: false`. */
   readonly activity?: Activity | undefined
   /** This peer and the other members. A report for another member omits those that need no link. */
   readonly links: readonly InspectedLink[]
@@ -107,7 +106,7 @@ export interface InspectedMember {
 
 export interface InspectedSession {
   readonly session: string
-  /** Such as `orders/web-1`. Absent if its client has stated none, and in earlier releases. */
+  /** Such as `orders/web-1`. Absent if its client has stated none. */
   readonly author?: string | undefined
   /** Absent for a local session, which the ensemble does not know. */
   readonly timeoutMs?: number | undefined

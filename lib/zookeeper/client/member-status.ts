@@ -26,7 +26,7 @@ export interface MemberStatus {
   readonly problem?: string
   /** The notes of the leader's autopilot. */
   readonly autopilot?: readonly string[]
-  /** Only with `asksStop`. Absent for Apache ZooKeeper and earlier releases. */
+  /** Only with `asksStop`. Absent for Apache ZooKeeper. */
   readonly safeToStop?: boolean
   readonly whyNotSafeToStop?: string
   /** The member's option `autopilot.stay`. */

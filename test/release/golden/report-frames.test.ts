@@ -40,7 +40,7 @@ describe("the golden frames of a member's clock", () => {
 
 describe('the golden report of a member that has seen a crash', () => {
   const reportWith = (crashes: string) =>
-    `{"report":{"id":1,"ensemble":"e","state":"running","role":"leading","epoch":1,"applied":"0x1","causes":[],"links":[],"roles":[],"crashes":${crashes}}}`
+    `{"report":{"id":1,"ensemble":"e","host":"a","release":"0.12.0","state":"running","role":"leading","epoch":1,"applied":"0x1","causes":[],"links":[],"roles":[],"crashes":${crashes}}}`
 
   it('is read, and ignored if a crash has no time', () => {
     const crashes = '[{"id":2,"at":1800000000000,"address":"tcp://b:1","service":"shop"}]'

@@ -68,7 +68,7 @@ export interface EnsembleView {
   readonly epoch: number | undefined
   readonly znodes: number | undefined
   readonly sessions: number | undefined
-  /** Undefined while no member serves, and for Apache ZooKeeper and earlier releases. */
+  /** Undefined while no member serves, and for Apache ZooKeeper. */
   readonly quorum: InspectedQuorum | undefined
   readonly members: readonly MemberView[]
   /** The newest first. */

@@ -11,11 +11,8 @@ import {
 
 export function mergedSessions(lists: readonly Inspections['sessions'][]): Inspections['sessions'] {
   const sessions = new Map<string, InspectedSession>()
-  for (const row of lists.flatMap(({ rows }) => rows)) {
-    const known = sessions.get(row.session)
-    // A member of an earlier release names no author.
-    sessions.set(row.session, { ...(known?.client === undefined ? row : known), author: known?.author ?? row.author })
-  }
+  for (const row of lists.flatMap(({ rows }) => rows))
+    if (sessions.get(row.session)?.client === undefined) sessions.set(row.session, row)
   return {
     rows: [...sessions.values()].sort(bySessionWeight).slice(0, ROWS_MAX),
     total: Math.max(sessions.size, ...lists.map(({ total }) => total)),
