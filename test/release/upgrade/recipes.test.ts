@@ -1,0 +1,60 @@
+/** Counters and schedules of the real code of the former release share their znodes with those of this release. */
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { BehaviorSubject, firstValueFrom, type Observable } from 'rxjs'
+import { Counter, Schedule } from '../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { refused } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { FORMER_RELEASE } from '../former/exceptions.js'
+import { buildRelease, hasCommit } from './releases.js'
+
+const MINUTE = 60_000
+
+describe('a recipe of the former release', function () {
+  this.timeout(120_000)
+  const folder = testFolder()
+  let former: { Counter: typeof Counter; Schedule: typeof Schedule }
+  let ensemble: Ensemble
+  before(async function () {
+    if (!hasCommit(FORMER_RELEASE)) {
+      console.log(`      skipped: this copy of the repository does not have the commit ${FORMER_RELEASE}`)
+      this.skip()
+    }
+    former = (await buildRelease(FORMER_RELEASE, join(folder, 'release'))) as never
+  })
+  beforeEach(async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+  })
+  afterEach(() => ensemble.close())
+
+  it('K11: adds to a counter with a ttl, whose mark returns with the next addition of this release', async () => {
+    const old = new former.Counter(await ensemble.client(1), '/hits', { ttl: MINUTE })
+    const own = new Counter(await ensemble.client(1), '/hits', { ttl: MINUTE })
+    const withoutTtl = new Counter(await ensemble.client(1), '/hits')
+    expect([await own.add(-7), await old.get(), await old.add(10), await own.get()]).to.deep.equal([-7, -7, 3, 3])
+    expect([await own.add(5), await firstValueFrom(old.value$)]).to.deep.equal([8, 8])
+    await refused(withoutTtl.add(), 'BAD_ARGUMENTS')
+    await ensemble.advance(MINUTE + 1000)
+    expect([await old.get(), await own.get()]).to.deep.equal([0, 0])
+  })
+
+  it('K20: leads a schedule that was off by its own expression, and makes no run of that time', async () => {
+    const runs: string[] = []
+    /** Time begins at 22:13:20, and each process leads for two minutes. */
+    const lead = async (by: string, Kind: typeof Schedule, cron: string | Observable<string | undefined>) => {
+      const stop = new AbortController()
+      const schedule = await Kind.open(await ensemble.client(1), '/report', cron)
+      const running = schedule.run(({ due }) => runs.push(`${by} ${due.getUTCMinutes()}`), { signal: stop.signal })
+      await ensemble.advance(2 * MINUTE)
+      expect((await firstValueFrom(schedule.state$)).last?.outcome).to.equal('done')
+      stop.abort()
+      await ensemble.run(running)
+    }
+    await lead('old', former.Schedule, '* * * * *')
+    await lead('own', Schedule, new BehaviorSubject(undefined))
+    await lead('old', former.Schedule, '* * * * *')
+    await lead('own', Schedule, new BehaviorSubject('* * * * *'))
+    expect(runs).to.deep.equal(['old 14', 'old 15', 'old 18', 'old 19', 'own 20', 'own 21'])
+  })
+})
