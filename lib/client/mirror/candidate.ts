@@ -10,6 +10,8 @@ export interface Candidate<T = unknown> {
   readonly changes: ReadonlyMap<string, MirroredZnode<T> | undefined>
   /** Each `field` begins at the root of the mirror. */
   readonly texts: readonly TypedText[]
+  /** Settings answer a candidate without changes with their keys. This asks for the values too. */
+  readonly wantsValues?: boolean
   /** The whole subtree with the changes. It copies the mirror's map. */
   tree(): MirrorSnapshot<T>
 }

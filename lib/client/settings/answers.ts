@@ -1,20 +1,28 @@
-/** What settings answer to an operator: their keys, and what they would make of a change. No answer has a value. */
+/**
+ * What settings answer to an operator: their keys, and what they would make of a change.
+ * Only the question for values gets any, and never a secret or the text of a variable.
+ */
+import { stringifyWith } from '../../model/json-form.js'
 import type { SettingKey } from '../../model/messages/consumers.js'
 import type { Candidate } from '../mirror/candidate.js'
 import type { MirrorAnswer } from '../session/client-internals.js'
-import { isPlainObject } from '../values/frozen.js'
-import type { StandardSchema } from '../values/schema.js'
+import { isPlainObject, isSameValue } from '../values/frozen.js'
 import { putEnvironment, type Variable } from './environment.js'
-import { mistypedItems, overrides, refusals, refusedZnodes, unusedKeys } from './findings.js'
-import { MergedSources, validateMerged } from './merged-sources.js'
+import type { Naming } from './file-znodes.js'
+import { mistypedLists, overrides, refusals, refusedZnodes, unusedKeys } from './findings.js'
+import { MergedSources, valueAt } from './merged-sources.js'
 import { typeNameOf } from './readings.js'
-import type { Secrets } from './secrets.js'
+import { HIDDEN, type Secrets, textsOf } from './secrets.js'
 import { typesOf } from './text-types.js'
 import { type Content, putTree } from './tree-source.js'
+import { validateMerged } from './validation.js'
 
-interface Sources {
+const VALUE_LENGTH_MAX = 1000
+/** A shorter text may be part of another value by chance. */
+const QUOTE_LENGTH = 4
+
+export interface Sources extends Naming {
   readonly path: string
-  readonly schema: StandardSchema<unknown>
   readonly secrets: Secrets
   readonly putDefaults: (given: MergedSources) => void
   readonly variables: readonly Variable[]
@@ -27,14 +35,17 @@ interface InUse {
 
 /** Throws what the schema throws. */
 export function answerOf(candidate: Candidate<Content>, inUse: InUse, sources: Sources): MirrorAnswer {
-  const { path, schema, secrets, putDefaults, variables } = sources
+  const { schema, secrets, putDefaults, variables } = sources
   const { changes, texts } = candidate
-  if (changes.size + texts.length === 0) return { findings: [], keys: keysOf(inUse.value, [], inUse.given, sources) }
+  if (changes.size + texts.length === 0) {
+    const shown = candidate.wantsValues ? shownValues(inUse, secrets) : undefined
+    return { findings: [], keys: keysOf(inUse.value, [], inUse.given, sources, shown) }
+  }
   const tree = candidate.tree()
   const merge = () => {
     const given = new MergedSources()
     putDefaults(given)
-    const errors = putTree(given, tree, path)
+    const errors = putTree(given, tree, sources)
     putEnvironment(given, variables, schema)
     return { given, errors }
   }
@@ -47,17 +58,17 @@ export function answerOf(candidate: Candidate<Content>, inUse: InUse, sources: S
   if (errors.length > 0) return { findings: refusedZnodes(errors, secrets) }
   const result = validateMerged(given, schema)
   if (result.issues !== undefined) return { findings: refusals(secrets.hide(result.issues, given), given, sources) }
+  const mistyped = defaults ? mistypedLists(defaults, given, inUse.given) : []
+  if (mistyped.length > 0) return { findings: refusals(mistyped, given, sources) }
   // New keys come first, because an answer has room for about a hundred.
   const known = new Set(inUse.given.parts().map(([names]) => names.join('.')))
   const unused = unusedKeys(result.value, given, sources)
   unused.sort((a, b) => Number(known.has(a.name)) - Number(known.has(b.name)))
-  return {
-    findings: [...(defaults ? mistypedItems(defaults, given, sources) : []), ...overrides(given, sources), ...unused],
-  }
+  return { findings: [...overrides(given, sources), ...unused] }
 }
 
 /** The defaults, if the application has no schema and they stand for one. */
-function typingDefaults({ schema, putDefaults }: Sources): MergedSources | undefined {
+export function typingDefaults({ schema, putDefaults }: Sources): MergedSources | undefined {
   if (schema['~standard'].vendor !== 'vivarium') return undefined
   const defaults = new MergedSources()
   putDefaults(defaults)
@@ -65,13 +76,55 @@ function typingDefaults({ schema, putDefaults }: Sources): MergedSources | undef
 }
 
 /** A secret is one key, because the names inside it are secret too. */
-function keysOf(value: unknown, names: readonly string[], given: MergedSources, sources: Sources): SettingKey[] {
+function keysOf(
+  value: unknown,
+  names: readonly string[],
+  given: MergedSources,
+  sources: Sources,
+  shown: ((names: readonly string[]) => string) | undefined,
+): SettingKey[] {
   const fields = isPlainObject(value) && !sources.secrets.covers(names) ? Object.entries(value) : []
   if (fields.length > 0 || names.length === 0)
-    return fields.flatMap(([name, part]) => keysOf(part, [...names, name], given, sources))
+    return fields.flatMap(([name, part]) => keysOf(part, [...names, name], given, sources, shown))
   const origin = given.originOf(names)
-  const key = { name: names.join('.'), type: typeNameOf(value), from: origin?.from ?? 'schema' } as const
+  const key = {
+    name: names.join('.'),
+    type: typeNameOf(value),
+    from: origin?.from ?? 'schema',
+    value: shown?.(names),
+  } as const
   if (origin?.from !== 'znode') return [{ ...key, variable: isPlainObject(value) ? undefined : origin?.at }]
   const znode = origin.at!.slice(sources.path.length).split('/').filter(Boolean)
   return [{ ...key, at: znode.slice(0, names.length).join('/') }]
+}
+
+/** The text of a variable may be a secret that is not declared. A schema may copy either into another setting. */
+function shownValues({ value: settings, given }: InUse, secrets: Secrets): (names: readonly string[]) => string {
+  const isPrivate = (names: readonly string[], value: unknown) =>
+    secrets.has(names) || (given.originOf(names)?.from === 'environment' && !isNumberOrBoolean(value))
+  const texts = given
+    .parts()
+    .flatMap(([names, { value }]) => (isPrivate(names, valueAt(settings, names) ?? value) ? textsOf(value) : []))
+    .filter(text => text.length >= QUOTE_LENGTH)
+    .flatMap(text => [JSON.stringify(text).slice(1, -1), encodeURIComponent(text.replace(/\p{Surrogate}/gu, ''))])
+  return names => {
+    const value = valueAt(settings, names)
+    if (isPrivate(names, value)) return secrets.has(names) ? HIDDEN : '[hidden]'
+    const json = stringifyWith(value, asJson) ?? 'undefined'
+    const isCopy = !isSameValue(value, given.part(names)?.value) && texts.some(text => json.includes(text))
+    if (isCopy) return '[hidden]'
+    return json.length > VALUE_LENGTH_MAX ? `${json.slice(0, VALUE_LENGTH_MAX)}…` : json
+  }
+}
+
+function isNumberOrBoolean(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint'
+}
+
+/** An object of the application's own class, such as a client, may hold anything. */
+function asJson(part: unknown): unknown {
+  if (part instanceof Set || part instanceof Map) return [...part]
+  if (typeof part === 'bigint' || part instanceof RegExp) return String(part)
+  const isOther = typeof part === 'object' && part !== null && !Array.isArray(part) && !isPlainObject(part)
+  return isOther ? `[${part.constructor.name}]` : part
 }

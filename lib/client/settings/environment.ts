@@ -69,6 +69,8 @@ interface PlacedVariable extends Variable {
   isAsked: boolean
   /** The schema, the defaults or the tree have this setting. */
   isKnown: boolean
+  /** The names that they have beside it. */
+  beside: Names | undefined
 }
 
 export function placeVariables(
@@ -77,7 +79,7 @@ export function placeVariables(
   schema: StandardSchema<unknown>,
 ): PlacedVariable[] {
   const placed = variables.map(
-    (variable): PlacedVariable => ({ ...variable, path: [], isAsked: false, isKnown: false }),
+    (variable): PlacedVariable => ({ ...variable, path: [], isAsked: false, isKnown: false, beside: undefined }),
   )
   // One level at a time, because the names of a level depend on the spelling above it.
   for (let depth = 0, open = placed; open.length > 0; depth++) {
@@ -88,6 +90,7 @@ export function placeVariables(
       const { asked, present } = names[index] ?? {}
       const name = variable.isDerived ? (asked?.find(part) ?? present?.find(part) ?? camelCase(part)) : part
       variable.path.push(name)
+      variable.beside = names[index]
       variable.isAsked = asked?.has(name) === true
       variable.isKnown = variable.isAsked || present?.has(name) === true
     }
@@ -173,6 +176,10 @@ class Spellings {
     if (!this.#byLetters.has(lettersOf(name))) this.#byLetters.set(lettersOf(name), name)
   }
 
+  get all(): string[] {
+    return [...this.#names]
+  }
+
   has(name: string): boolean {
     return this.#names.has(name)
   }
@@ -184,7 +191,8 @@ class Spellings {
   }
 }
 
-function lettersOf(name: string): string {
+/** @example lettersOf('BASE_URL') === lettersOf('baseUrl') */
+export function lettersOf(name: string): string {
   return name.toLowerCase().replace(/[^\p{Letter}\p{Number}]/gu, '')
 }
 

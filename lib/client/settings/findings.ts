@@ -2,11 +2,11 @@
 import type { SchemaIssue } from '../../model/errors.js'
 import { stringifyWith } from '../../model/json-form.js'
 import type { Finding } from '../../model/messages/consumers.js'
-import { isPlainObject } from '../values/frozen.js'
+import { isSameValue } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { placeVariables } from './environment.js'
 import { isAlike } from './list-items.js'
-import { type MergedSources, type Origin, valueAt } from './merged-sources.js'
+import { isUsed, type MergedSources, type Origin } from './merged-sources.js'
 import { isChangedNumber } from './readings.js'
 import { type Secrets, textsOf } from './secrets.js'
 
@@ -97,36 +97,21 @@ export function unusedKeys(settings: unknown, given: MergedSources, context: Con
     })
 }
 
-/** The lists of znodes whose items are unlike those of their defaults. */
-export function mistypedItems(defaults: MergedSources, given: MergedSources, context: Context): Finding[] {
+/**
+ * The lists that a change of the tree gives items unlike those of their defaults. A list that is in use may stay, so
+ * that stored data always open.
+ */
+export function mistypedLists(defaults: MergedSources, given: MergedSources, inUse: MergedSources): SchemaIssue[] {
   return defaults.parts().flatMap(([path, { value }]) => {
     const part = given.part(path)
     if (!Array.isArray(value) || part?.origin.from !== 'znode' || isAlike(value, part.value)) return []
-    return { kind: 'mistyped', ...located(path, part.origin, context) }
+    if (isSameValue(part.value, inUse.part(path)?.value)) return []
+    return { path, message: 'has items of another type than those of its default' }
   })
-}
-
-/** The keys whose text was read as a boolean or null, of which the schema has made 0 or 1. */
-export function wordsAsNumbers(settings: unknown, given: MergedSources, { secrets }: Context): string[] {
-  return given.parts().flatMap(([path, { text, value }]) => {
-    const isWord = text !== undefined && (typeof value === 'boolean' || value === null)
-    return isWord && valueAt(settings, path) === Number(value) ? secrets.shown(path).join('.') : []
-  })
-}
-
-/** Whether the settings have the field at `path`, or a leaf value above it. */
-export function isUsed(settings: unknown, path: readonly string[]): boolean {
-  let found = settings
-  for (const name of path) {
-    if (!isPlainObject(found)) break
-    if (!Object.hasOwn(found, name)) return false
-    found = found[name]
-  }
-  return true
 }
 
 function located(path: readonly string[], origin: Origin, context: Context): Omit<Finding, 'kind'> {
   const znode = origin.at!.slice(context.path.length).split('/').filter(Boolean)
   const shown = context.secrets.shown(path)
-  return { name: shown.join('.'), at: znode.join('/'), field: shown.slice(znode.length).join('.') }
+  return { name: shown.join('.'), at: znode.join('/'), field: origin.key ?? shown.slice(znode.length).join('.') }
 }

@@ -37,6 +37,10 @@ export function bareBoolean(text: string): boolean | undefined {
   return text === 'true' || text === 'false' ? text === 'true' : undefined
 }
 
+export function isFalseWord(text: string): boolean {
+  return BOOLEANS.get(text.trim().toLowerCase()) === false
+}
+
 /** As `typeof`, with `null` and `list`. */
 export function typeNameOf(value: unknown): string {
   if (value === null) return 'null'

@@ -23,15 +23,17 @@ export type Defaults<T> = T extends readonly unknown[]
  * overrides the one before it.
  *
  * `path` holds one JSON object, or a subtree of small znodes (`/config/gateway/tls/port` is `tls.port`), or both.
- * Without a schema, each value must have the type of its default. List items of another type get a warning.
+ * Without a schema, each value must have the type of its default. A change that gives a list items of another type is
+ * refused, but settings open with such a list.
  *
  * Rejects with INVALID_DATA if the sources do not fit at the start, and with CONNECTION_LOSS if the tree cannot be read
- * within `timeout`. If an ACL hides `path`, settings behave as `Client.mirror` does.
+ * within `timeout`. Rejects with BAD_ARGUMENTS for a misspelt name in `secrets`, and for a variable that is not UTF-8.
+ * If an ACL hides `path`, settings behave as `Client.mirror` does.
  *
  * - Objects merge, also those of variables. Numbers, strings, lists and `null` replace.
  * - Without a schema, fields that the defaults lack are left out. `explain()` marks what is left out as `unused`.
  * - `value` is frozen. It has the values of `secrets` too. A secret name inside a list hides the list.
- * - With `secrets`, `explain()` also hides unused values, and the log warns at the start of a name that has no value.
+ * - With `secrets`, `explain()` also hides unused values.
  *
  * Variables are read once, and an empty one counts as missing. A name takes the spelling that the schema, the defaults
  * or the tree have, and otherwise camel case. The log warns of variables with the prefix that match no setting.
@@ -39,6 +41,7 @@ export type Defaults<T> = T extends readonly unknown[]
  * A text means the same in a variable and in the tree:
  * - It becomes a number, bigint, boolean, list or object only if the schema refuses the text. So `007` can stay text.
  * - A boolean is `true`, `1`, `yes` or `on`, and `false`, `0`, `no` or `off`, in any case. Lists and objects are JSON.
+ * - `false` is false under `z.coerce.boolean()` too, and `z.coerce.number()` makes no 0 of `off` or `null`.
  * - A number that JavaScript would change stays text, also within JSON. A setting that must be a number refuses it.
  * - If the schema takes several types, a variable gets the type of the value that it replaces, or stays text. A znode
  *   with JSON has the type of that JSON.
@@ -46,7 +49,7 @@ export type Defaults<T> = T extends readonly unknown[]
  * `NAME_FILE` gives a setting the content of a file of up to 1 MiB, without its last line break:
  * - A setting whose own name ends in `File`, such as `logFile`, gets the path instead.
  * - A number, a boolean or an object is read from a file only if `secrets` names it.
- * - `NAME` overrides the file. The log warns of that, and of a file that is empty or cannot be read.
+ * - The call rejects with BAD_ARGUMENTS if `NAME` is set too, or if the file is empty or cannot be read.
  *
  * Before the client's first session, the call waits for the ensemble with `wait: true`, or if the settings are not
  * valid without it. The CONNECTION_LOSS after `timeout` then names the setting. Under `start()`, settings without data

@@ -8,9 +8,9 @@ import type { KeyType, TypedText } from '../../model/messages/consumers.js'
 import { isPlainObject, isSameValue } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { placeVariables } from './environment.js'
-import { isUsed } from './findings.js'
-import { type MergedSources, validateMerged, valueAt } from './merged-sources.js'
+import { isUsed, type MergedSources, valueAt } from './merged-sources.js'
 import { bareBoolean, readingsOf, typeNameOf } from './readings.js'
+import { validateMerged } from './validation.js'
 
 interface Context {
   readonly schema: StandardSchema<unknown>
@@ -116,10 +116,8 @@ function usualType(text: string, stored: unknown, now: unknown, made: unknown, t
   if (made === undefined || made === null) return undefined
   const usual = now ?? made
   if (stored !== null && typeNameOf(usual) !== typeNameOf(made)) return typeNameOf(usual)
-  // `off` is stored as false if the schema refuses the text, and a coercion makes 0 of that.
-  const countsAsNumber = typeof stored === 'boolean' || stored === null || isSameValue(stored, [])
-  if (countsAsNumber && typeNameOf(stored) !== typeNameOf(made) && isSameValue(trial(Number(stored)), made))
-    return typeNameOf(made)
+  // `[]` is stored as a list if the schema refuses the text, and a coercion makes 0 of that.
+  if (isSameValue(stored, []) && made === 0 && trial(0) === 0) return 'number'
   const isSimple = typeof made === 'boolean' || typeof made === 'number'
   const isCoerced = isSimple && stored === text && !readingsOf(text).includes(made)
   // A schema that takes only text, such as a duration, is meant to convert it.

@@ -11,6 +11,7 @@ import { joinPath } from '../../model/tree/path.js'
 import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
 import type { Codec } from '../values/codec.js'
 import { isPlainObject } from '../values/frozen.js'
+import { isEnvFile, isYamlFile, type Naming, putEnvFile } from './file-znodes.js'
 import type { MergedSources, Origin } from './merged-sources.js'
 import { jsonReading } from './readings.js'
 
@@ -46,19 +47,29 @@ function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Co
   return { name, encode, decode }
 }
 
-/** Merges all settings of the tree into `given`. Returns the validation errors of the znodes. */
-export function putTree(given: MergedSources, tree: MirrorSnapshot<Content>, path: string): SchemaIssue[] {
+/**
+ * Merges the settings of the tree into `given`. Returns the validation errors of the znodes.
+ * @param znodes their names, parents first
+ */
+export function putTree(
+  given: MergedSources,
+  tree: MirrorSnapshot<Content>,
+  sources: Naming & { readonly path: string },
+  znodes: Iterable<string> = ['', ...tree.keys()],
+): SchemaIssue[] {
+  const { path } = sources
   const issues: SchemaIssue[] = []
-  for (const name of ['', ...tree.keys()]) {
+  for (const name of znodes) {
     const znode = tree.znode(name)
     const content = znode?.value
     if (znode === undefined || content === undefined) continue
     const names = name === '' ? [] : name.split('/')
     const at = name === '' ? path : joinPath(path, name)
-    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime }
+    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime, isYaml: isYamlFile(at) }
     if (content.error !== undefined) issues.push({ path: names, message: `the znode ${at} ${content.error}` })
     else if (name === '' && content.value !== undefined && !isPlainObject(content.value))
       issues.push({ path: names, message: `the znode ${at} has no object` })
+    else if (isEnvFile(at) && isPlainObject(content.value)) putEnvFile(given, names, content.value, origin, sources)
     else given.put(names, content.value, origin, name === '' ? undefined : content.source)
   }
   return issues

@@ -50,23 +50,29 @@ describe('a variable that ends in _FILE', () => {
     expect(app.explain()[0]).to.deep.equal(shown)
   })
 
-  it('gives the text of its file or a warning, in any encoding', async () => {
+  it('gives the text of its file or a refusal, in any encoding', async () => {
     for (const password of ['grün', 'пароль', '5 €']) {
       const utf16 = ['', '\ufeff'].map(mark => Buffer.from(`${mark}${password}\r\n`, 'utf16le'))
       const utf32 = Buffer.from(Uint32Array.from(`\ufeff${password}`, sign => sign.codePointAt(0)!).buffer)
       const bigEndian = utf16.map(bytes => Buffer.from(bytes).swap16())
       for (const bytes of [Buffer.from(password), ...utf16, ...bigEndian, utf32, Buffer.from('grün', 'latin1')]) {
         writeFileSync(secret, bytes)
-        logger.lines.length = 0
-        const [value] = Object.values(await read({ defaults: { password: '' } }, { APP_PASSWORD_FILE: secret }))
-        expect(logger.has('APP_PASSWORD_FILE', 'not UTF-8'), bytes.toString('hex')).to.equal(value !== password)
+        const found = await read({ defaults: { password: '' } }, { APP_PASSWORD_FILE: secret }).then(
+          value => Object.values(value)[0],
+          error => (/APP_PASSWORD_FILE has bytes that are not UTF-8/.test(error.message) ? 'refused' : error),
+        )
+        expect(found, bytes.toString('hex')).to.be.oneOf([password, 'refused'])
+        if (bytes.toString() === password) expect(found).to.equal(password)
       }
     }
   })
 
-  it('gets that warning from start() too, as does a value from an env file in Windows-1252', async () => {
-    await read({ defaults: { password: '' } }, { APP_PASSWORD: 'gr\ufffdn' })
-    expect(logger.has('APP_PASSWORD has', 'not UTF-8')).to.equal(true)
+  it('is refused from an env file in Windows-1252, of which start() only warns', async () => {
+    const { message } = await refused(
+      open({ defaults: { password: '' } }, { APP_PASSWORD: 'gr\ufffdn' }),
+      'BAD_ARGUMENTS',
+    )
+    expect(message).to.include('APP_PASSWORD has bytes that are not UTF-8')
     await zk.close()
     writeFileSync(secret, 'ada:grün-und-blau-und-rot', 'latin1')
     zk = await start({ env: { VIVARIUM_SASL_FILE: secret }, logger })
@@ -100,13 +106,12 @@ describe('a variable that ends in _FILE', () => {
     expect(await read({ defaults, secrets: ['pin', 'log.key'] }, variables)).to.deep.equal({ ...defaults, pin: 12345 })
   })
 
-  it('sets nothing, with a warning, if its file is missing or the plain variable is set', async () => {
-    const defaults = { password: 'default' }
-    expect(await read({ defaults }, { APP_PASSWORD_FILE: join(folder, 'missing') })).to.deep.equal(defaults)
-    expect(await read({ defaults }, { APP_PASSWORD_FILE: secret, APP_PASSWORD: 'a' })).to.deep.equal({ password: 'a' })
-    expect(warnings().map(line => line.slice(0, line.indexOf(' {')))).to.deep.equal([
-      'warn APP_PASSWORD_FILE names a file that cannot be read (ENOENT), and sets nothing',
-      'warn APP_PASSWORD_FILE sets nothing, because APP_PASSWORD is set too',
-    ])
+  it('is refused if its file is missing or empty, or if the plain variable is set', async () => {
+    const why = async (variables: Record<string, string>) =>
+      (await refused(open({ defaults: { password: 'default' } }, variables), 'BAD_ARGUMENTS')).message
+    expect(await why({ APP_PASSWORD_FILE: join(folder, 'missing') })).to.include('cannot be read (ENOENT)')
+    expect(await why({ APP_PASSWORD_FILE: secret, APP_PASSWORD: 'a' })).to.include('are both set. Unset one')
+    writeFileSync(secret, '\n')
+    expect(await why({ APP_PASSWORD_FILE: secret })).to.include('APP_PASSWORD_FILE names an empty file')
   })
 })

@@ -88,7 +88,7 @@ describe('W18: the check of a candidate', () => {
     await settings(service, '/config', { defaults, schema: z.object({ ports: z.array(z.unknown()) }) })
     const { instances } = await check({ ports: ['http'] })
     const kinds = instances.map(({ consumers }) => consumers[0]!.findings.map(({ kind }) => kind))
-    expect(kinds).to.deep.equal([['mistyped'], []])
+    expect(kinds).to.have.deep.members([['refused'], []])
   })
 
   it('gives each of several operators the answer to its own candidate', async () => {

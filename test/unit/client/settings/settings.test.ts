@@ -149,10 +149,10 @@ describe('settings', () => {
     expect((await read({ G_RETRIES: 'off' }).catch(error => error)).message).to.include('a number, and is a string')
   })
 
-  it('C24: hide a secret in a list and under a misspelt name, and warn of a secret name without a setting', async () => {
+  it('C24: hide a secret in a list and under a misspelt name', async () => {
     const gateway = await settings(w.zk, '/config/gateway', {
       defaults: { db: { password: '', port: 1 }, users: [{ key: 'hunter2' }] },
-      ...{ env: 'G', variables: { G_DB_PASSWORD: 'hunter2' }, secrets: ['db.password', 'users.key', 'db.pasword'] },
+      ...{ env: 'G', variables: { G_DB_PASSWORD: 'hunter2' }, secrets: ['db.password', 'users.key'] },
     })
     expect(gateway.explain().map(({ name, value }) => `${name} ${value}`)).to.deep.equal([
       'db.password [secret]',
@@ -160,7 +160,6 @@ describe('settings', () => {
       'dbPassword [secret]',
       'users [secret]',
     ])
-    expect(w.channel.warnings.join()).to.match(/hides nothing: db.pasword$/)
     expect(() => gateway.select('db' as never)).to.throw('BAD_ARGUMENTS')
   })
 

@@ -2,9 +2,10 @@ import { type } from 'arktype'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { MergedSources, schemaLike, validateMerged } from '../../../../lib/client/settings/merged-sources.js'
+import { MergedSources, schemaLike } from '../../../../lib/client/settings/merged-sources.js'
 import { readingsOf, typeNameOf } from '../../../../lib/client/settings/readings.js'
 import { typesOf } from '../../../../lib/client/settings/text-types.js'
+import { validateMerged } from '../../../../lib/client/settings/validation.js'
 import type { StandardSchema } from '../../../../lib/client/values/schema.js'
 
 type Fields = Record<string, unknown>
@@ -52,16 +53,9 @@ const rows: Record<string, Row> = {
   'a coerced boolean of valibot':        [valibot(v.optional(truthy, true)), undefined, 'no', false],
   'a coerced boolean of arktype':        [type({ 'a?': type('unknown').pipe(Boolean) }), undefined, 'false', false],
   'a coerced number':                    [zod(z.coerce.number()), 5, '0', 0],
-  'a coerced number, with a word':       [zod(z.coerce.number().default(5)), undefined, 'off', 0, 'number'],
-  'a coerced number, with yes':          [zod(z.coerce.number().optional()), undefined, 'yes', 1, 'number'],
-  'a coerced number, with null':         [zod(z.coerce.number()), 5, 'null', 0, 'number'],
   'a coerced number, with a list':       [zod(z.coerce.number()), 5, '[]', 0, 'number'],
   'a coerced number, with no text':      [zod(z.coerce.number()), 5, '', 0, 'number'],
   'a coerced number or null':            [zod(z.coerce.number().nullable()), 5, 'null', null],
-  'a coerced number that is converted':  [zod(z.coerce.number().transform(seconds)), 5, 'false', 0, 'number'],
-  'a coerced number of valibot':         [valibot(v.pipe(v.any(), v.transform(Number), v.number())), 5, 'no', 0, 'number'],
-  'a coerced bigint, with a word':       [zod(z.coerce.bigint()), 5, 'off', 0n, 'bigint'],
-  'a coerced date, with a word':         [zod(z.coerce.date()), '2020', 'off', new Date(0), 'object'],
   'a boolean that becomes a number':     [zod(z.boolean().transform(Number)), true, 'off', 0],
   'a null that stands for a number':     [zod(z.number().nullable().transform(each => each ?? 9)), 5, 'null', 9],
   'a coerced text':                      [zod(z.coerce.string()), 5, '1.10', '1.10'],
@@ -119,6 +113,17 @@ describe('the type of a text that an operator has typed', () => {
     expect(types.map(({ key }) => key)).to.deep.equal(['a'])
   })
 
+  it('is no word that a coercion would turn into 0 or 1', () => {
+    const coerced = [
+      z.coerce.number().default(5),
+      z.coerce.number().transform(seconds),
+      z.coerce.bigint(),
+      z.coerce.date(),
+    ]
+    for (const schema of [...coerced.map(zod), valibot(v.pipe(v.any(), v.transform(Number), v.number()))])
+      for (const a of ['off', 'false', 'null']) expect(set(schema, { a: 5 }, { a }).settings, a).to.equal('refused')
+  })
+
   it('does not evade a refusal by a coercion', () => {
     expect(set(zod(z.coerce.boolean().refine(Boolean)), { a: true }, { a: 'false' }).settings).to.equal('refused')
   })
@@ -129,8 +134,8 @@ describe('the type of a text that an operator has typed', () => {
   })
 
   it('is marked only if the schema would make another value of the text', () => {
-    const schema = z.object({ a: z.coerce.boolean(), b: z.boolean(), c: z.unknown() })
-    const { types } = set(schema, { a: true, b: true, c: true }, { a: 'false', b: 'false', c: 'false' })
+    const schema = z.object({ a: z.number().catch(9), b: z.coerce.boolean(), c: z.unknown() })
+    const { types } = set(schema, { a: 1, b: true, c: true }, { a: '2', b: 'false', c: 'false' })
     expect(types.map(each => each.misreadsText)).to.deep.equal([true, undefined, undefined])
   })
 
