@@ -6,6 +6,7 @@
  */
 
 import type { Client } from '../../client/client.js'
+import { RECORD_PATHS } from '../../client/folder/tree-record.js'
 import { except } from '../../client/session/reply-error.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { AclTable } from '../../core/tree/tree-contents.js'
@@ -77,7 +78,7 @@ export async function readSubtree(
         vanished.push(path)
       }
     })
-    level = below.filter(path => !isTicketPath(path) && includes(path))
+    level = below.filter(path => !isTicketPath(path) && !path.startsWith(RECORD_PATHS) && includes(path))
   }
   return { znodes: new Map(found.sort(([a], [b]) => (a < b ? -1 : 1))), vanished }
 }

@@ -2,13 +2,14 @@
  * Reads and writes `.env` files: `NAME=value` lines, as dotenv and `node --env-file` read them. All values are strings.
  *
  * - `'…'` and `` `…` `` keep their text. In `"…"`, `\n` is a line end. Quoted values may span lines.
- * - Variables are not expanded: `$HOME` stays `$HOME`.
+ * - Variables are not expanded. `$HOME` stays as it is. `${HOME}` is an error, except in `'…'` and `` `…` ``.
  * - What those programs silently skip or truncate is an error here: a line without `=`, an open quote, text after a
  *   closing quote, a `#` that touches an unquoted value, and a no-break space around one. A shell keeps the last two.
- * - Of two lines with the same name the last one counts, as in those programs.
+ * - A name that stands twice is an error. So are two spellings of one setting with different values.
  */
+import { lettersOf } from '../settings/environment.js'
 import { isPlainObject } from '../values/frozen.js'
-import { FileFault, faultAt, ODD_SPACES, shown, type Warn } from './file-fault.js'
+import { FileFault, faultAt, ODD_SPACES, shown } from './file-fault.js'
 
 const BLANK = /[ \t]*(?:#[^\n]*)?(?:\n|$)/y
 const NAME = /[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y
@@ -22,8 +23,10 @@ const ODD_END = new RegExp(`[${ODD_SPACES}][ \\t]*$`)
  * @example parseEnv('export PORT=8080 # http') // { PORT: '8080' }
  * @throws FileFault with line and column
  */
-export function parseEnv(text: string, warn?: Warn): Record<string, string> {
+export function parseEnv(text: string): Record<string, string> {
   const values = new Map<string, string>()
+  /** The first name of each setting. */
+  const spellings = new Map<string, string>()
   let at = 0
   const match = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = at
@@ -38,7 +41,8 @@ export function parseEnv(text: string, warn?: Warn): Record<string, string> {
     if (match(BLANK) !== null) continue
     const start = at
     const name = match(NAME)?.[1] ?? fail('expected NAME=value')
-    if (values.has(name)) warn?.(`${shown(name)} is given twice; the last value counts`, start)
+    if (values.has(name)) throw faultAt(text, start, `${shown(name)} is given twice; delete one`)
+    const valueStart = at
     if (/["'`]/.test(text[at] ?? '')) {
       const quoted = match(QUOTED) ?? fail(`the quote ${text[at]} is not closed`)
       values.set(name, quoted[1]?.replaceAll('\\n', '\n') ?? quoted[2] ?? quoted[3]!)
@@ -52,9 +56,21 @@ export function parseEnv(text: string, warn?: Warn): Record<string, string> {
       match(BLANK)
       values.set(name, value.trim())
     }
+    if (!/['`]/.test(text[valueStart] ?? '') && values.get(name)!.includes('${'))
+      throw faultAt(
+        text,
+        text.indexOf('${', valueStart),
+        'variables are not expanded; write the value, or use single quotes',
+      )
+    const first = spellings.get(settingOf(name)) ?? name
+    if (values.get(first) !== values.get(name))
+      throw faultAt(text, start, `${shown(name)} and ${shown(first)} name the same setting; delete one`)
+    spellings.set(settingOf(name), first)
   }
   return Object.fromEntries(values)
 }
+
+const settingOf = (name: string) => name.split('__').map(lettersOf).join('.')
 
 /**
  * The value that an .env file gives back: numbers and booleans become strings.
@@ -88,10 +104,10 @@ function quote(name: string, text: string): string {
     throw new FileFault(
       `${name} has a carriage return, a NUL or half of a surrogate pair, which an .env file cannot hold`,
     )
-  if (!/[\n"'`#\\]/.test(text) && text === text.trim() && !ODD_START.test(text) && !ODD_END.test(text)) return text
+  if (!/[\n"'`#\\]|\$\{/.test(text) && text === text.trim() && !ODD_START.test(text) && !ODD_END.test(text)) return text
   const sign = ["'", '`'].find(sign => !text.includes(sign))
   if (sign !== undefined) return `${sign}${text}${sign}`
-  if (text.includes('"') || text.includes('\\n'))
+  if (text.includes('"') || text.includes('\\n') || text.includes('${'))
     throw new FileFault(`${name} cannot be quoted: it has every kind of quote`)
   return `"${text}"`
 }

@@ -147,7 +147,7 @@ export class FolderSide {
     await mkdir(dirname(location), { recursive: true })
     // Renaming onto a link would replace the link.
     const target = fingerprint === undefined ? location : await realpath(location)
-    const unfinished = `${target}.tmp`
+    const unfinished = `${target}.vivarium.tmp`
     const mode = fingerprint === undefined ? 0o600 : (await stat(target)).mode
     await writeFile(unfinished, text, { mode, flush: true })
     await rename(unfinished, target)

@@ -11,8 +11,9 @@ import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { FileFault } from './file-fault.js'
 import { formatOf, jsonInFile } from './file-formats.js'
 import { isMissing } from './folder-listing.js'
+import { FolderRecord } from './folder-record.js'
 import { DANGLING, type FolderContent, type FolderSide, TargetChanged } from './folder-side.js'
-import { type Contents, type PlannedChange, planSync, type SyncPlan } from './sync-plan.js'
+import { type Contents, type PlannedChange, planSync, recordAfter, type SyncPlan, type SyncRules } from './sync-plan.js'
 import type { TreeContent, TreeSide } from './tree-side.js'
 
 /** A znode or a file that a pass of `syncFolder` has created, changed or deleted. */
@@ -25,7 +26,7 @@ export interface FolderChange {
   readonly before: unknown
   /** Undefined if deleted. */
   readonly after: unknown
-  /** It replaces a change that another program has made in the target since the last pass. */
+  /** It replaces a change that another program has made in the target since the last sync. */
   readonly overwrites: boolean
 }
 
@@ -45,7 +46,7 @@ export interface FolderProblem {
 export interface FolderPass {
   readonly changes: readonly FolderChange[]
   readonly problems: readonly FolderProblem[]
-  /** The target's znodes or files that another program has changed. They stay until the source changes too. */
+  /** The target's znodes or files that another program has created or changed, and that stay as they are. */
   readonly kept: readonly string[]
   /** What the target lacks although nothing has failed: skipped files, and the first rounded number of a file. */
   readonly warnings: readonly Omit<FolderProblem, 'code'>[]
@@ -63,6 +64,8 @@ export function problemOf(error: unknown, file: string, subject = file): FolderP
     column,
   }
 }
+
+const NOT_OURS = 'another program has written this file; move it away, or replace it with force (--force)'
 
 const CONFLICTS_MAX = 20
 const REFUSALS_MAX = 100
@@ -90,7 +93,10 @@ interface FolderSyncOptions {
   readonly check?: ChangeCheck | undefined
   readonly direction: 'toTree' | 'toFolder'
   readonly dryRun: boolean
+  readonly once: boolean
   readonly allowEmpty: boolean
+  readonly force: boolean
+  readonly prune: boolean
   readonly signal: AbortSignal | undefined
 }
 
@@ -98,8 +104,7 @@ export class FolderSync {
   readonly #files: FolderSide
   readonly #tree: TreeSide
   readonly #options: FolderSyncOptions
-  /** What both sides had after the last pass. */
-  #agreed: Map<string, string | undefined> | undefined
+  #isFirst = true
   /** The changes that this pass and earlier failed passes attempted. Some may have taken effect. */
   readonly #attempted = new Map<string, PlannedChange>()
   /** The state of the folder in the last pass. */
@@ -118,6 +123,7 @@ export class FolderSync {
       try {
         const done = await this.#sync(folder, tree)
         this.state = folder.listing.state
+        this.#isFirst = false
         return done
       } catch (error) {
         const isConflict = error instanceof TargetChanged || conflicts.some(code => hasCode(error, code))
@@ -157,6 +163,7 @@ export class FolderSync {
     const plan = isToTree
       ? await this.#writeTree(source, tree, refuse, mayWrite)
       : await this.#writeFiles(source, folder, refuse)
+    for (const name of plan.blocked) problems.set(name, this.#problem(name, NOT_OURS, false))
     return {
       changes: this.#changesOf(plan).map(change => this.#reported(change)),
       problems: [...problems.values()],
@@ -176,62 +183,67 @@ export class FolderSync {
     throw new ZooKeeperError('SOURCE_EMPTY', `${why}; allowEmpty (--allow-empty) would delete them`)
   }
 
+  /** A single pass is a deployment. A sync that follows its folder starts again with each new leader. */
+  get #rules(): SyncRules {
+    const { direction, once, force, prune } = this.#options
+    const isToTree = direction === 'toTree'
+    return { writesAll: this.#isFirst && (once || force || !isToTree), overwrites: isToTree || force, prunes: prune }
+  }
+
   async #writeTree(
     source: Contents,
     tree: TreeContent,
     refuse: (name: string, error: unknown) => void,
     mayWrite: () => boolean,
   ) {
+    const read = await this.#tree.readRecord(this.#options.signal)
+    const record = read.entriesFor(tree.znodes.get(this.#tree.root)?.stat.czxid)
     for (let refusals = 0; ; refusals++) {
-      const plan = planSync(source, tree.contents, this.#agreed)
+      const plan = planSync(source, tree.contents, record, this.#rules)
       if (!mayWrite()) return { ...plan, changes: [] }
       if (plan.changes.length > 0)
         await this.#options.check?.(plan.changes.map(each => ({ ...this.#reported(each), json: each.json })))
       if (this.#options.dryRun) return plan
       this.#attempt(plan)
       try {
-        await this.#tree.write(plan.changes, tree, this.#options.signal)
-        this.#agree(plan)
+        const next = recordAfter(plan, record, [...source.keys(), ...tree.contents.keys()])
+        await this.#tree.write(plan.changes, tree, { read, next }, this.#options.signal)
         return plan
       } catch (error) {
-        const { path } = error as { path?: string }
+        const name = this.#tree.nameIn(error)
         const isConflict = conflicts.some(code => hasCode(error, code))
-        if (path === undefined || path === this.#tree.root || isConflict || refusals === REFUSALS_MAX) throw error
-        refuse(this.#tree.nameOf(path), error)
+        if (name === undefined || isConflict || refusals === REFUSALS_MAX) throw error
+        refuse(name, error)
       }
     }
   }
 
   async #writeFiles(source: Contents, folder: FolderContent, refuse: (name: string, error: unknown) => void) {
-    const plan = planSync(source, folder.contents, this.#agreed)
+    const file = new FolderRecord(this.#files.root, this.#tree.root)
+    const record = await file.read()
+    const plan = planSync(source, folder.contents, record, this.#rules)
     if (this.#options.dryRun) return plan
     this.#attempt(plan)
     const done: PlannedChange[] = []
-    for (const change of plan.changes) {
-      try {
-        await this.#files.write(change, folder.listing)
-        done.push(change)
-      } catch (error) {
-        if (error instanceof TargetChanged) throw error
-        refuse(change.name, error)
-      }
-    }
     const written = { ...plan, changes: done }
-    this.#agree(written)
+    try {
+      for (const change of plan.changes) {
+        try {
+          await this.#files.write(change, folder.listing)
+          done.push(change)
+        } catch (error) {
+          if (error instanceof TargetChanged) throw error
+          refuse(change.name, error)
+        }
+      }
+    } finally {
+      await file.write(recordAfter(written, record, [...source.keys(), ...folder.contents.keys()]))
+    }
     return written
   }
 
   #attempt({ changes }: SyncPlan): void {
     for (const change of changes) this.#attempted.set(change.name, change)
-  }
-
-  #agree({ changes, equal }: SyncPlan): void {
-    this.#agreed ??= new Map()
-    for (const { name, json } of changes) {
-      if (json === undefined) this.#agreed.delete(name)
-      else this.#agreed.set(name, json)
-    }
-    for (const [name, json] of equal) this.#agreed.set(name, json)
   }
 
   /** The changes of this pass, and those of failed ones that turn out to have taken effect. */

@@ -34,6 +34,13 @@ export interface SyncFolderOptions {
   readonly dryRun?: boolean | undefined
   /** Lets an empty source empty the target. @default false, as the source may be a volume that is not mounted */
   readonly allowEmpty?: boolean | undefined
+  /**
+   * Replaces what other programs have written: such files with `toFolder`, and such znodes at the start of a sync that
+   * follows a folder. @default false
+   */
+  readonly force?: boolean | undefined
+  /** Also deletes the configuration in the target that no sync has written, if the source lacks it. @default false */
+  readonly prune?: boolean | undefined
   /** The folder is read when it has not changed for this many ms, 1 to 60,000. @default 50 */
   readonly settleMs?: number | undefined
   /** The ACL of new znodes. @default every client has all rights */
@@ -51,6 +58,8 @@ const checks: Checks<SyncFolderOptions> = {
   once: trueOrFalse,
   dryRun: trueOrFalse,
   allowEmpty: trueOrFalse,
+  force: trueOrFalse,
+  prune: trueOrFalse,
   settleMs: wholeNumber({ min: 1, max: 60_000 }),
   acl: must(value => isAcl(value) && value.length > 0, 'a list of { perms, scheme, id }, not empty'),
   signal: abortSignal,
@@ -68,6 +77,8 @@ export async function runSync(
 ): Promise<FolderPass> {
   checkArguments(folder, path, options)
   const { direction = 'toTree', dryRun = false, allowEmpty = false, settleMs = 50, acl, signal } = options
+  const { force = false, prune = false } = options
+  const once = options.once === true || dryRun
   const internals = internalsOf(client)
   const { clock } = internals
   const reporter = options.report && new Callback(internals, { what: 'report of syncFolder', path }, options.report)
@@ -76,11 +87,14 @@ export async function runSync(
   const sync = new FolderSync(files, new TreeSide(client, path, acl, options.timeout), {
     direction,
     dryRun,
+    once,
     allowEmpty,
+    force,
+    prune,
     signal,
     check,
   })
-  if (options.once !== true && !dryRun) {
+  if (!once) {
     const watched = direction === 'toFolder' ? path : undefined
     return new FolderFollower(sync, folder, clock, report).run(client, watched, signal)
   }

@@ -23,18 +23,23 @@ export type { SyncFolderOptions }
  *   within a second on volumes that report none.
  *
  * How values become JSON:
- * - JSON may have comments and trailing commas. Values of `.env` stay text, and variables in them are not expanded.
+ * - JSON may have comments and trailing commas. Values of `.env` stay text. `${NAME}` outside of single
+ *   quotes is refused there, and so is a name that stands twice.
+ * - A YAML section whose keys are all commented out becomes `{}`.
  * - YAML's aliases and merge keys become copies, `!!set` becomes a list, and `!!binary` its Base64 text. `!!omap` and
  *   `!!pairs` become lists of objects with one name each.
  * - Dates and times become ISO 8601 text, with all digits of the seconds.
  * - `warnings` names skipped files, but hidden ones only if they look like configuration. It also names the first
- *   number of a file that loses decimals, and the first name that an `.env` file repeats. The last value counts there.
+ *   number of a file that loses decimals.
  *
- * At the start, the files win. Later, a znode that another client has changed stays, and is listed in `kept`. If its
- * file changes too, the file wins, and the change has `overwrites: true`. Each write checks the version that was read,
- * and the pass begins again if another client was faster.
+ * A znode that another client has changed stays, and is listed in `kept`, also after a restart or in another instance.
+ * If its file changes too, the file wins, and the change has `overwrites: true`. With `once` or `force`, the files win
+ * at the start. Only znodes that a sync has written are deleted, unless `prune` is set. Each write checks the version
+ * that was read, and the pass begins again if another client was faster.
  *
  * With `direction: 'toFolder'` the sides change places:
+ * - A file that another program has written is a problem of the pass, unless `force` is set. A hidden file in the
+ *   folder records which files are the sync's own.
  * - A file keeps its comments while its value is the same. Only its owner can read a new file.
  * - A written file has its names in the order of the znode, and gives the same value back. Only `.env` turns numbers
  *   and booleans into text. A value that the format lacks, such as `null` in TOML, is refused.

@@ -1,22 +1,24 @@
 /**
  * The tree side of a sync: reads its configuration znodes, and writes all changes of a pass in one transaction.
  *
- * - It touches only znodes that are named like a configuration file, and their ancestors.
+ * - It touches only znodes that are named like a configuration file, their ancestors, and its record.
  * - Every step checks the version that was read, so no concurrent write of another client is lost.
  * - Changes that do not fit into one request are written in several, folders and new values first.
  */
 
-import { hasCode } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
 import { type MultiOp, op } from '../calls/transaction.js'
 import type { Client } from '../client.js'
+import { chrootOf, internalsOf } from '../session/client-internals.js'
 import { raw } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
 import type { FileFault } from './file-fault.js'
 import { formatOf, isConfigurationFolder, jsonBy, textIn, whySkipped } from './file-formats.js'
 import { parseJson } from './strict-json.js'
-import type { Contents, PlannedChange } from './sync-plan.js'
+import type { Contents, PlannedChange, SyncRecord } from './sync-plan.js'
+import { RECORD_PATHS, TreeRecord } from './tree-record.js'
 
 interface Found {
   readonly bytes: Uint8Array | undefined
@@ -35,6 +37,9 @@ const encoder = new TextEncoder()
 export class TreeSide {
   readonly root: string
   readonly #client: Client<Uint8Array>
+  /** Without the chroot, so that one transaction reaches the record too. */
+  readonly #whole: Client<Uint8Array>
+  readonly #chroot: string
   readonly #acl: Acl | undefined
   /** Of each request, in ms. */
   readonly #timeout: number | undefined
@@ -42,6 +47,8 @@ export class TreeSide {
   // biome-ignore lint/suspicious/noExplicitAny: the codec of the client does not matter here
   constructor(client: Client<any>, root: string, acl: Acl | undefined, timeout?: number) {
     this.#client = client.withCodec(raw)
+    this.#whole = (internalsOf(client).withoutChroot() as Client).withCodec(raw)
+    this.#chroot = chrootOf(client)
     this.root = root
     this.#acl = acl
     this.#timeout = timeout
@@ -54,6 +61,16 @@ export class TreeSide {
   /** The name of a znode below the root. The name of the root is empty. */
   nameOf(path: string): string {
     return path.slice(this.root.length + 1)
+  }
+
+  /** The name of the file whose znode has caused an error of `write`. */
+  nameIn(error: unknown): string | undefined {
+    const { path = '' } = error as { path?: string }
+    return path.startsWith(`${this.#chroot}${this.root}/`) ? this.nameOf(path.slice(this.#chroot.length)) : undefined
+  }
+
+  readRecord(signal: AbortSignal | undefined): Promise<TreeRecord> {
+    return TreeRecord.read(this.#whole, this.#chroot + this.root, { signal, timeout: this.#timeout })
   }
 
   async read(signal: AbortSignal | undefined): Promise<TreeContent> {
@@ -88,25 +105,34 @@ export class TreeSide {
   }
 
   /**
-   * Writes the changes. Rejects with BAD_VERSION, NODE_EXISTS, NO_NODE or NOT_EMPTY if the subtree differs from
-   * `found`. Any other error has a `path` if a single znode caused it.
+   * Writes the changes and the record. Rejects with BAD_VERSION, NODE_EXISTS, NO_NODE or NOT_EMPTY if either differs
+   * from what was read.
    */
-  async write(changes: readonly PlannedChange[], found: TreeContent, signal: AbortSignal | undefined): Promise<void> {
-    if (changes.length === 0) return
-    if (!found.znodes.has(this.root))
-      await this.#client.create(this.root, undefined, {
-        parents: true,
-        ifMissing: true,
-        acl: this.#acl,
-        signal,
-        timeout: this.#timeout,
-      })
-    await this.#send(this.#stepsOf(changes, found.znodes), signal)
+  async write(
+    changes: readonly PlannedChange[],
+    found: TreeContent,
+    record: { readonly read: TreeRecord; readonly next: SyncRecord },
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const options = { signal, timeout: this.#timeout }
+    let root = found.znodes.get(this.root)?.stat
+    if (root === undefined) {
+      if (changes.length === 0) return
+      await this.#client.create(this.root, undefined, { parents: true, ifMissing: true, acl: this.#acl, ...options })
+      root = (await this.#client.get(this.root, options)).stat
+    }
+    const steps = [...this.#stepsOf(changes, found.znodes), ...record.read.stepsTo(record.next, root.czxid, this.#acl)]
+    if (steps.length === 0) return
+    await this.#send(steps, signal).catch((cause: ZooKeeperError) => {
+      if (cause.code !== 'NO_AUTH' || !cause.path?.startsWith(RECORD_PATHS)) throw cause
+      const why = `a sync records its files in ${cause.path}. Let this client create znodes below /zookeeper`
+      throw new ZooKeeperError('NO_AUTH', why, { cause })
+    })
   }
 
   async #send(steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal | undefined): Promise<void> {
     try {
-      await this.#client.multi(steps, { signal, timeout: this.#timeout })
+      await this.#whole.multi(steps, { signal, timeout: this.#timeout })
     } catch (error) {
       const isTogether = hasCode(error, 'DATA_TOO_LARGE') && (error as { path?: string }).path === undefined
       if (!isTogether || steps.length < 2) throw error
@@ -128,21 +154,21 @@ export class TreeSide {
 
     const create = (path: string, data?: Uint8Array): void => {
       if (!isThere(parentOf(path))) create(parentOf(path))
-      steps.push(op.create(path, data, { acl: this.#acl }))
+      steps.push(op.create(this.#chroot + path, data, { acl: this.#acl }))
       add(path)
     }
     for (const { name, json } of changes) {
       if (json === undefined) continue
       const path = this.pathOf(name)
       const data = encoder.encode(json)
-      if (isThere(path)) steps.push(op.set(path, data, { version: znodes.get(path)?.stat.version }))
+      if (isThere(path)) steps.push(op.set(this.#chroot + path, data, { version: znodes.get(path)?.stat.version }))
       else create(path, data)
     }
 
     // Deepest first. A znode that still has other children is kept, and only its value is cleared.
     const remove = (path: string): void => {
       const version = znodes.get(path)?.stat.version
-      steps.push(op.delete(path, { version }))
+      steps.push(op.delete(this.#chroot + path, { version }))
       children.delete(path)
       const above = parentOf(path)
       children.set(above, children.get(above)! - 1)
@@ -153,7 +179,7 @@ export class TreeSide {
       if (json !== undefined) continue
       const path = this.pathOf(name)
       if (children.get(path) === 0) remove(path)
-      else steps.push(op.set(path, undefined, { version: znodes.get(path)?.stat.version }))
+      else steps.push(op.set(this.#chroot + path, undefined, { version: znodes.get(path)?.stat.version }))
     }
     return steps
   }

@@ -15,9 +15,12 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import {
   type Client,
+  connect,
   type FolderPass,
   json,
+  op,
   Peer,
+  Permission,
   type SyncFolderOptions,
   syncFolder,
   type ZooKeeperError,
@@ -216,15 +219,15 @@ describe('a subtree that follows a folder', () => {
     write('shop/.env.local', 'A=1\n')
     expect(changesOf(await once())).to.deep.equal(['created /config/shop/.env.local'])
     await zk.set('/config/shop/.env.local', { A: '2' })
-    await once({ direction: 'toFolder' })
+    await once({ direction: 'toFolder', force: true })
     expect(readFileSync(join(folder, 'shop', '.env.local'), 'utf8')).to.equal('A=2\n')
   })
 
   it('warns of a value that a file loses, with its line', async () => {
-    write('.env', 'A=1\nA=2\n')
-    const file = join(folder, '.env')
-    const message = `${file}: line 2, column 1: A is given twice; the last value counts`
-    expect((await once()).warnings).to.deep.equal([{ message, file, line: 2, column: 1 }])
+    write('a.yaml', 'a: 1\npi: 3.14159265358979323846\n')
+    const file = join(folder, 'a.yaml')
+    const message = `${file}: line 2, column 5: JavaScript rounds this number; a string keeps all digits`
+    expect((await once()).warnings).to.deep.equal([{ message, file, line: 2, column: 5 }])
   })
 
   it('says which names no znode can have, and loads the others', async () => {
@@ -304,6 +307,64 @@ describe('a subtree that follows a folder', () => {
     expect(passes[2]!.changes[0]).to.deep.include(change)
   })
 
+  it('keeps a change of another client through a handover, until its file changes (F3)', async () => {
+    for (const name of ['a', 'b', 'c', 'd']) write(`${name}.json`, '1')
+    const first = follow()
+    await until('a pass', () => passes.length === 1)
+    await first()
+    await zk.multi([op.set('/config/a.json', 'set'), op.set('/config/b.json', 'set'), op.delete('/config/c.json')])
+    write('b.json', '2')
+    unlinkSync(join(folder, 'd.json'))
+    const second = follow()
+    await until('a pass', () => passes.length === 2)
+    await second()
+    expect(changesOf(passes[1]!)).to.deep.equal(['changed /config/b.json', 'deleted /config/d.json'])
+    expect(passes[1]!.kept).to.deep.equal(['/config/a.json', '/config/c.json'])
+    expect(passes[1]!.changes.map(({ overwrites }) => overwrites)).to.deep.equal([true, false])
+  })
+
+  it('gets all files again with once or force, and after its root was deleted', async () => {
+    write('a.json', '1')
+    await once()
+    for (const options of [{ once: true }, { force: true }]) {
+      await zk.set('/config/a.json', 'set')
+      const stop = follow(options)
+      await shows('/config/a.json', 1)
+      await stop().catch(() => undefined)
+    }
+    await zk.delete('/config', { recursive: true })
+    await zk.create('/config')
+    follow()
+    await shows('/config/a.json', 1)
+  })
+
+  it('keeps a znode that no sync has written, except with prune', async () => {
+    await zk.create('/config/other.json', 1, { parents: true })
+    write('a.json', '1')
+    expect((await once()).kept).to.deep.equal(['/config/other.json'])
+    expect(changesOf(await once({ prune: true }))).to.deep.equal(['deleted /config/other.json'])
+  })
+
+  it('has one record below any chroot, and names the file that is too large there', async () => {
+    await zk.create('/app')
+    write('a.json', '1')
+    write('large.json', JSON.stringify('x'.repeat(1_200_000)))
+    const { problems } = await syncFolder(zk.chroot('/app'), folder, '/config', { once: true })
+    expect(problems.map(({ file }) => file)).to.deep.equal([join(folder, 'large.json')])
+    renameSync(join(folder, 'a.json'), join(folder, 'b.json'))
+    await syncFolder(zk, folder, '/app/config', { once: true })
+    expect(await zk.getChildren('/app/config')).to.deep.equal(['b.json'])
+  })
+
+  it('names the right that its record needs', async () => {
+    await using server = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: { host: '127.0.0.1', port: 0 } })
+    await using client = await connect(`127.0.0.1:${server.clientPort!.port}`)
+    await client.setAcl('/zookeeper', [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }])
+    write('a.json', '1')
+    const { message } = await syncFolder(client, folder, '/config', { once: true }).catch(error => error)
+    expect(message).to.match(/^NO_AUTH: .*create znodes below \/zookeeper/)
+  })
+
   it('loses no change that another client makes between reading and writing', async () => {
     write('a.json', '1')
     await once()
@@ -366,7 +427,32 @@ describe('a folder that follows a subtree', () => {
     await written('a.json', '1\n')
     await zk.delete('/config/sub', { recursive: true })
     await until('no folder sub', () => !existsSync(join(folder, 'sub')))
-    expect(readdirSync(folder).sort()).to.deep.equal(['.env', 'a.json'])
+    expect(readdirSync(folder).sort().join()).to.match(/^\.env,\.vivarium-sync-[\w-]{22},a\.json$/)
+  })
+
+  it('deletes and replaces only its own files, except with prune and force', async () => {
+    const toFolder = (options: SyncFolderOptions = {}) => once({ direction: 'toFolder', ...options })
+    const textOf = (name: string) => readFileSync(join(folder, name), 'utf8').trim()
+    await zk.create('/config')
+    for (const name of ['changed', 'deleted', 'edited', 'package']) await zk.create(`/config/${name}.json`, 1)
+    write('package.json', '"own"')
+    write('.env', 'KEY=1\n')
+    const first = await toFolder()
+    expect(first.kept).to.deep.equal([join(folder, '.env')])
+    expect(first.problems.map(({ message }) => message).join()).to.match(/package\.json: another program .*--force/)
+
+    write('edited.json', '"own"')
+    await zk.multi([
+      op.set('/config/changed.json', 2),
+      op.delete('/config/deleted.json'),
+      op.delete('/config/edited.json'),
+    ])
+    expect(changesOf(await toFolder())).to.deep.equal(['changed /config/changed.json', 'deleted /config/deleted.json'])
+    expect(['package.json', 'edited.json', '.env'].map(textOf)).to.deep.equal(['"own"', '"own"', 'KEY=1'])
+
+    const forced = await toFolder({ force: true })
+    expect(changesOf(forced)).to.deep.equal(['changed /config/package.json', 'deleted /config/edited.json'])
+    expect(changesOf(await toFolder({ prune: true }))).to.deep.equal(['deleted /config/.env'])
   })
 
   it('has nothing to change after a pass, and names the znodes that it skips', async () => {
@@ -386,7 +472,7 @@ describe('a folder that follows a subtree', () => {
     symlinkSync('real/b.json.txt', join(folder, 'b.json'))
     await zk.create('/config/a.yaml', { port: 80 }, { parents: true })
     await zk.create('/config/b.json', 2)
-    expect(changesOf(await once(toFolder))).to.deep.equal(['changed /config/b.json'])
+    expect(changesOf(await once({ ...toFolder, force: true }))).to.deep.equal(['changed /config/b.json'])
     expect(file('a.yaml')).to.equal('# ports\nport: 80\n')
     expect(file('real/b.json.txt')).to.equal('2\n')
   })

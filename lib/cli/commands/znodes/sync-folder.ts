@@ -36,11 +36,13 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     once: { help: 'ends when both sides are in sync' },
     'to-folder': { help: 'writes the files from the znodes instead' },
     'allow-empty': { help: 'lets an empty source empty the other side' },
+    prune: { help: 'also deletes what no sync has written, if the source lacks it' },
     settle: { value: 'MS', range: [1, 60_000], help: 'reads the folder when it has not changed for this time (50)' },
     values: { help: 'prints values too, which may be secrets' },
     ...waitFlags,
     wait: { help: 'like --once, and then waits until every instance has applied the changes' },
     ...checkFlags,
+    force: { help: 'replaces what other programs have written. With --check: writes although the check is incomplete' },
     ...serverFlags,
     server: { ...serverFlags.server, help: 'HOST:PORT,…[/CHROOT], unix:SOCKET or the URL of a store' },
   },
@@ -61,7 +63,6 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     const { 'dry-run': dryRun = false, 'allow-empty': allowEmpty = false, values = false, wait = false } = flags
     if (wait && (dryRun || flags['to-folder'])) refuse('--wait excludes --dry-run and --to-folder')
     if (flags.check && flags['to-folder']) refuse('--check excludes --to-folder')
-    if (flags.force && !flags.check) refuse('--force needs --check')
     const once = flags.once === true || wait
     const { runSync } = await import('../../../client/folder/run-sync.js')
     const zk = await connect({ onExpiry: 'renew' })
@@ -81,6 +82,8 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       once,
       dryRun,
       allowEmpty,
+      force: flags.force && !flags.check,
+      prune: flags.prune,
       settleMs: flags.settle ?? 50,
       signal,
       report,
@@ -91,7 +94,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       const znodes = changes.map(({ path, before, after }) => ({ path, fields: changedFields(before, after) }))
       const change = { path: path!, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes }
       const isInSync = async () => {
-        const again = await runSync(zk, folder!, path!, { dryRun: true, allowEmpty, signal })
+        const again = await runSync(zk, folder!, path!, { dryRun: true, allowEmpty, prune: flags.prune, signal })
         signal.throwIfAborted()
         // A write that has failed is still to do, and fails the command anyway.
         return again.changes.length === 0 || problems.length > 0
@@ -136,7 +139,10 @@ function printer(out: Output, style: Style): (pass: FolderPass) => void {
       if (!warned.has(warning.message)) out.diagnostic({ kind: 'warning', ...warning }, warning.message)
     warned = new Set(warnings.map(({ message }) => message))
     for (const path of kept)
-      out.diagnostic({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
+      out.diagnostic(
+        { kind: 'kept', path },
+        `${path} was written by another program, and stays. See --force and --prune`,
+      )
     if (isFirst && changes.length + problems.length + kept.length === 0)
       out.diagnostic({ kind: 'in step' }, 'in sync: nothing to change')
     isFirst = false

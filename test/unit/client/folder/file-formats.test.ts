@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the content of .env files
 /** Reads configuration files as people save them, and refuses with line and column what has two readings. */
 import { parseEnv as parseAsNode } from 'node:util'
 import { expect } from 'chai'
@@ -102,6 +103,10 @@ describe('a configuration file', () => {
     ['toml', 'a = 12345678901234567', 'line 1, column 5: JavaScript would change this number; write it as a string'],
     ['toml', '[q]\nx = nan', 'line 2, column 5: JSON has no nan; write it as a string'],
     ['env', 'A=1\nexport', 'line 2, column 1: expected NAME=value'],
+    ['env', 'A=1\nA=1', 'line 2, column 1: A is given twice; delete one'],
+    ['env', 'DRY_RUN=1\ndryRun=0', 'line 2, column 1: dryRun and DRY_RUN name the same setting; delete one'],
+    ['env', 'A=x${B}', 'line 1, column 4: variables are not expanded; write the value, or use single quotes'],
+    ['env', 'A="${B:-1}"', 'line 1, column 4: variables are not expanded; write the value, or use single quotes'],
     ['env', 'A="x', 'line 1, column 3: the quote " is not closed'],
     ['env', 'A="x" y', 'line 1, column 6: unexpected text after the closing quote'],
     ['env', 'PASSWORD=a#b', 'line 1, column 11: a comment begins here; put the value in quotes'],
@@ -181,7 +186,9 @@ describe('a configuration file', () => {
     ['toml', 'a = 2028-02-29 01:02:03.1234+01:00', { a: '2028-02-29T01:02:03.1234+01:00' }],
     ['toml', '[2027-02-30] # 1e999\ninf = { nan = "\\" 1e999" }', { '2027-02-30': { inf: { nan: '" 1e999' } } }],
     ['toml', `a = [\n'\\', # nan\n'''1e999'''', """\n1e999"""]`, { a: ['\\', "1e999'", '1e999'] }],
-    ['env', 'A= # none\nB="#b"\nC=1\nC=2', { A: '', B: '#b', C: '2' }],
+    ['env', 'A= # none\nB="#b"\nno_proxy=1\nNO_PROXY=1', { A: '', B: '#b', no_proxy: '1', NO_PROXY: '1' }],
+    ['env', "A='${B}'\nC=a$b", { A: '${B}', C: 'a$b' }],
+    ['yaml', 'a:\n\n  # why\n  # b: 1\nc:\n# d: 1\ne:\n  # - f: 1\n', { a: {}, c: null, e: null }],
   ]
   for (const [format, text, value] of kept)
     it(`in ${format} keeps the meaning of ${JSON.stringify(text)}`, async () =>
@@ -228,7 +235,9 @@ describe('a configuration file', () => {
     const line = fc
       .tuple(fc.constantFrom('A', 'export B', ' C ', 'D_1'), value)
       .map(([name, value]) => `${name}=${value}`)
-    const lines = fc.array(fc.oneof(line, fc.constantFrom('', '# note')))
+    const lines = fc.uniqueArray(fc.oneof(line, fc.constantFrom('', '# note')), {
+      selector: each => each.split('=')[0],
+    })
     fc.assert(
       fc.property(lines, lines => {
         const text = lines.join('\n')
