@@ -24,7 +24,7 @@ import { ls, tree } from './commands/znodes/list.js'
 import { multi } from './commands/znodes/multi.js'
 import { count, exists, get, stat, sync } from './commands/znodes/read.js'
 import { settings } from './commands/znodes/settings.js'
-import { settingsSet, settingsUnset } from './commands/znodes/settings-keys.js'
+import { settingsGet, settingsSet, settingsUnset } from './commands/znodes/settings-keys.js'
 import { syncFolder } from './commands/znodes/sync-folder.js'
 import { update } from './commands/znodes/update.js'
 import { watch } from './commands/znodes/watch.js'
@@ -33,7 +33,7 @@ import { create, remove, set } from './commands/znodes/write.js'
 export const commandTable: CommandTable = new Map([
   ['Read', [get, ls, tree, stat, exists, count, watch, sync]],
   ['Write', [create, set, update, remove, multi]],
-  ['Settings', [settings, settingsSet, settingsUnset]],
+  ['Settings', [settings, settingsGet, settingsSet, settingsUnset]],
   ['History', [history, undo]],
   ['Access control', [getAcl, setAcl, whoami]],
   ['Coordinate programs', [lock, elect, leader, holders]],

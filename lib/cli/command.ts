@@ -57,11 +57,6 @@ export interface Connection {
   readonly fleet?: Connection
 }
 
-/** The warning for a default server that gets a command although VIVARIUM_STORE is set. */
-export function uncheckedServer(server: string, why: string): string {
-  return `warning: this command uses the server at ${server}, which may belong to another fleet. ${why}. To rule that out, give the store's URL in --server`
-}
-
 /** One invocation of a command. Its arguments are validated against the declaration. */
 export interface Call<F extends Flags = Flags> {
   readonly operands: readonly string[]

@@ -9,7 +9,7 @@ import { clientOptions } from '../start/remote-ensemble.js'
 import { secretOf } from '../start/secret-variables.js'
 import { type VariableName, Variables } from '../start/variables.js'
 import { isStoreUrl } from '../zookeeper/client/connect-string.js'
-import { type Connection, type Flags, type FlagValues, refuse, uncheckedServer } from './command.js'
+import { type Connection, type Flags, type FlagValues, refuse } from './command.js'
 import { contentOf, linesOf, secretIn } from './input.js'
 
 export const DEFAULT_SERVER = '127.0.0.1:2181'
@@ -99,14 +99,26 @@ export async function chooseConnection(
   if ('secret-file' in flags && !hasStore) refuse('--secret-file needs a store: its URL in --server, or VIVARIUM_STORE')
   if (isNamed) return { server, options }
   const hasSecret = variables.has('VIVARIUM_SECRET') || variables.has('VIVARIUM_SECRET_FILE')
-  if (defaultServer !== undefined && !(hasStore && hasSecret)) {
-    if (hasStore) warn(uncheckedServer(defaultServer, 'VIVARIUM_STORE needs its secret'))
+  if (hasStore && !hasSecret)
+    refuse('VIVARIUM_STORE needs its secret: VIVARIUM_SECRET or --secret-file. Or name a client port with --server')
+  if (defaultServer !== undefined && !hasStore) {
+    refuseOtherPort(defaultServer, variables)
     return { server: defaultServer, options }
   }
   if (!hasStore) refuse(`this command needs --server or VIVARIUM_CONNECT, like ${DEFAULT_SERVER}, or VIVARIUM_STORE`)
   const { localOrStore, storeConnection } = await import('./fleet-connection.js')
   if (defaultServer === undefined) return storeConnection(variables, options)
-  return localOrStore({ server: defaultServer, options }, variables, signal, warn)
+  return localOrStore({ server: defaultServer, options }, variables, signal)
+}
+
+/** A member with these variables does not listen at the default server, so that belongs to another ensemble. */
+function refuseOtherPort(defaultServer: string, variables: Variables): void {
+  const port = variables.text('VIVARIUM_CLIENT_PORT')
+  if (port !== undefined && !defaultServer.endsWith(`:${port}`))
+    refuse(`VIVARIUM_CLIENT_PORT is not the port of ${defaultServer}. Name the server: --server 127.0.0.1:${port}`)
+  const hasPort = port !== undefined || variables.has('VIVARIUM_SASL') || variables.has('VIVARIUM_SASL_FILE')
+  if (!hasPort && variables.has('VIVARIUM_JOIN'))
+    refuse('the fleet of VIVARIUM_JOIN has no store. Name the client port of a member with --server')
 }
 
 /** The store of the service with these variables, whether it is a member or a client. */

@@ -1,5 +1,6 @@
 /** The flags of `vivarium bench`. plan.ts checks their values. */
 import type { Call } from '../command.js'
+import { forceFlag } from '../output-file.js'
 import { serverFlags } from '../server-flags.js'
 
 export const benchFlags = {
@@ -19,6 +20,7 @@ export const benchFlags = {
   'kill-leader': { help: 'kills the leader after a third of that time' },
   p99: { value: 'TIME', help: 'exits with 1 if a p99 is longer, or if a call fails or cannot start' },
   out: { value: 'FILE', kind: 'file', help: 'writes a page of HTML with plots' },
+  ...forceFlag,
   ...serverFlags,
   server: { ...serverFlags.server, help: "loads the running fleet at HOST:PORT,…, unix:SOCKET or a store's URL" },
 } as const

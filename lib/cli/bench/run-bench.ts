@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { ZooKeeperError } from '../../model/errors.js'
 import { visible } from '../output.js'
+import { refuseOtherFile } from '../output-file.js'
 import type { BenchCall } from './flags.js'
 import { measure, type Observer, type Result } from './measure.js'
 import { BUILT_IN_LOADS, type Plan, planOf } from './plan.js'
@@ -17,6 +18,8 @@ import { type Target, withOwnMembers, withRunningFleet } from './targets.js'
 export async function runBench(call: BenchCall): Promise<number> {
   const { out, flags } = call
   const plan = planOf(call)
+  if (flags.out !== undefined && !flags.force)
+    await refuseOtherFile(flags.out, 'a page of bench', start => start.includes('<title>vivarium bench</title>'))
   const intro = introOf(plan)
   const results: Result[] = []
   const failures: string[] = []

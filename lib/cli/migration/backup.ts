@@ -2,7 +2,7 @@
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
-import { secretOf } from '../../host/backup/backup-header.js'
+import { beginsAsBackup, secretOf } from '../../host/backup/backup-header.js'
 import { readBackup } from '../../host/backup/read-backup.js'
 import { takeBackup } from '../../host/backup/take-backup.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -12,6 +12,7 @@ import { Variables } from '../../start/variables.js'
 import { type Call, refuse } from '../command.js'
 import { isTerminal, readInput, unreadable } from '../input.js'
 import type { Output } from '../output.js'
+import { refuseOtherFile } from '../output-file.js'
 import { connectionFlags, storeIn } from '../server-flags.js'
 import { saveFile } from './export-output.js'
 import { type backupFlags, type keyFlag, refuseFlags, storedFlags } from './import-flags.js'
@@ -24,6 +25,7 @@ export async function backup(call: Call<typeof backupFlags>): Promise<void> {
   if (file === '-' && isTerminal(out.stdout))
     refuse('a backup is binary. Name a file, or redirect the output. Run kubectl exec or docker exec without -t')
   const secret = await secretFor(call)
+  if (file !== '-' && !call.flags.force) await refuseOtherFile(file, 'a backup', beginsAsBackup)
   const wantsStored = Object.keys(storedFlags).some(name => name in call.flags)
   const store = call.flags.store ?? (wantsStored ? storeIn(call.env) : undefined)
   const { 'secret-file': _, ...ofServer } = connectionFlags

@@ -38,10 +38,14 @@ export class Conflict extends ZooKeeperError {}
 export async function performPlan(zk: Client, plan: EnsemblePlan, options: ReadingOptions): Promise<string[]> {
   const isQuota = ({ path }: Write) => hasSystemZnodes(plan.copy.znodes) && isWithin(path, '/zookeeper')
   const conflicts = new Map<string, ZooKeeperError>()
-  const perform = <W extends Write>(writes: readonly W[], send: (write: W) => Promise<unknown>) =>
+  const perform = <W extends Write>(
+    writes: readonly W[],
+    send: (write: W) => Promise<unknown>,
+    bytesOf: (write: W) => number = sizeOf,
+  ) =>
     pipelined(
       writes.filter(({ path }) => !conflicts.has(path)),
-      { signal: options.signal, bytesOf: sizeOf },
+      { signal: options.signal, bytesOf },
       write =>
         send(write).catch(error => {
           if (!CONFLICTS.some(code => hasCode(error, code))) throw error
@@ -53,7 +57,11 @@ export async function performPlan(zk: Client, plan: EnsemblePlan, options: Readi
   // Quotas come last, because a subtree may be at its hard limit.
   for (const inPart of [(write: Write) => !isQuota(write), isQuota]) {
     await perform(plan.creates.filter(inPart), write => create(zk, write))
-    await perform(plan.raises.filter(inPart), raise => unlessReaped(raise, raiseCounter(zk, raise, options)))
+    await perform(
+      plan.raises.filter(inPart).flatMap(inMultis),
+      raise => unlessReaped(raise, raiseCounter(zk, raise)),
+      ({ path, by }) => 2 * by * (MULTI_BYTES + Buffer.byteLength(joinPath(path, COUNTER_STEP))),
+    )
   }
   const guarded = plan.creates.filter(({ znode }) => isGuarded(znode.acl)).map(write => ({ ...write, version: 0 }))
   const setAcls = [...guarded, ...plan.setAcls]
@@ -93,14 +101,22 @@ function create(zk: Client, { path, znode }: Write): Promise<string> {
   return zk.create(path, dataOf(znode), { acl, ...lifetimeOf(znode) })
 }
 
+type Raise = EnsemblePlan['raises'][number]
+
+/** The parts are in flight together, since each write waits for the store. */
+function inMultis(raise: Raise): Raise[] {
+  const length = Math.ceil(raise.by / STEPS_PER_MULTI)
+  return Array.from({ length }, (_, at) => ({
+    ...raise,
+    by: Math.min(raise.by - at * STEPS_PER_MULTI, STEPS_PER_MULTI),
+  }))
+}
+
 /** No request sets a sequence counter; only creating a child increments it. */
-async function raiseCounter(zk: Client, { path, by }: EnsemblePlan['raises'][number], { signal }: ReadingOptions) {
+async function raiseCounter(zk: Client, { path, by }: Raise): Promise<void> {
   const child = joinPath(path, COUNTER_STEP)
   const step = [op.create<Uint8Array>(child), op.delete(child)]
-  for (let left = by; left > 0; left -= STEPS_PER_MULTI) {
-    signal?.throwIfAborted()
-    await zk.multi(Array.from({ length: Math.min(left, STEPS_PER_MULTI) }, () => step).flat())
-  }
+  await zk.multi(Array.from({ length: by }, () => step).flat())
 }
 
 /** The server may delete an empty container or TTL znode at any time. */

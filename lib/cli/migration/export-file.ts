@@ -28,6 +28,10 @@ export function* exportLines({ zxid, znodes }: TreeCopy): Generator<string> {
   yield JSON.stringify({ end: true })
 }
 
+export function beginsAsExport(start: Buffer): boolean {
+  return start.toString().startsWith(`{"format":"${FORMAT}"`)
+}
+
 /**
  * @example const copy = await readExport(createReadStream('app.jsonl'), 'app.jsonl')
  * Rejects with FILE_INVALID, which names the line, or with DATA_TOO_NEW.

@@ -79,7 +79,7 @@ export class Shell {
     const stop = new Stop()
     this.#stop = stop
     try {
-      const words = wordsOf(line, message => out.warn(message))
+      const words = wordsOf(line)
       if (words.length === 0) return 0
       return await run(words, this.#table, {
         get stdin() {

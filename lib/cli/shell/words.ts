@@ -19,13 +19,16 @@ interface Scanned {
 }
 
 /**
- * @param warn receives a message for each kind of text that was probably removed against the user's intent
+ * Refuses a write from which the rules of sh would remove what looks like part of its value.
  * @example wordsOf(`set /a 'b c' # why`) // ['set', '/a', 'b c']
  */
-export function wordsOf(line: string, warn?: (message: string) => void): readonly string[] {
+export function wordsOf(line: string): readonly string[] {
   const { words, last, quote, removed } = scan(line)
   if (quote !== undefined) refuse(`the quote ${quote} is not closed`)
-  for (const what of removed) warn?.(`${what} removed, as in sh. Single quotes around a value keep all of it`)
+  for (const what of ['create', 'set', 'settings'].includes(words[0] ?? '') ? removed : [])
+    refuse(
+      `${what} would be removed, as in sh. Single quotes around a value keep all of it, and a comment begins with "# "`,
+    )
   return last === undefined ? words : [...words, last]
 }
 
@@ -39,7 +42,7 @@ export function scan(line: string): Scanned {
   for (let at = 0; at < line.length; at++) {
     const letter = line[at]!
     if (letter === '#' && last === undefined) {
-      if (words.length > 0 && /\w/.test(line.charAt(at + 1))) removed.add('the text from # on is')
+      if (words.length > 0 && /\w/.test(line.charAt(at + 1))) removed.add('the text from # on')
       break
     }
     if (last === undefined && at >= bracketsEnd && '{['.includes(letter)) {
@@ -61,10 +64,10 @@ export function scan(line: string): Scanned {
     else if (quote === undefined && `'"`.includes(letter)) {
       quote = letter
       // Quotes within a flag, a path, or a word that began with a quote are meant as in sh.
-      if (!`-/'"`.includes(line[lastAt]!)) removed.add('quotes inside a word are')
+      if (!`-/'"`.includes(line[lastAt]!)) removed.add('quotes inside a word')
     } else if (letter === '\\' && canBeEscaped(line[at + 1], quote)) {
       last += line[++at]
-      if (/[\w.]/.test(line[at]!)) removed.add('backslashes are')
+      if (/[\w.]/.test(line[at]!)) removed.add('backslashes')
     } else last += letter
   }
   return { words, last, lastAt, quote, removed }

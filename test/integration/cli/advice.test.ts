@@ -31,12 +31,13 @@ describe('the advice of the commands', function () {
     expect(await said('ls /shop')).to.equal('NO_NODE: getChildren /shop\n')
   })
 
-  it('warns of a password in place of its hash, and does not show it', async () => {
+  it('refuses a password in place of its hash, and does not show it', async () => {
+    await place.run('create /open')
     const acl = 'world:anyone:a,digest:alice:hush:r'
     for (const line of [`create /open --acl ${acl}`, `acl /open ${acl}`, ['multi', `create /step --acl ${acl}`]]) {
       const { code, stderr } = await place.run(line)
-      expect(code).to.equal(0)
-      expect(stderr).to.match(/^no password matches the entry for digest:alice/)
+      expect(code).to.equal(64)
+      expect(stderr).to.match(/no password matches the entry for digest:alice/)
       expect(stderr).to.not.include('hush')
     }
     for (const algorithm of ['sha1', 'sha256', 'sha384', 'sha512'])

@@ -80,23 +80,20 @@ describe('W18: a change that the instances check', function () {
     expect(await stored()).to.equal('{ "id": 9007199254740993, "tls": {"key":"k"} }')
   })
 
-  it('warns of a change of type, and stores a bare false as a boolean', async () => {
+  it('changes a type only with --force, and stores a bare false as a boolean', async () => {
     await gateway.create('/config', '{"free":{"beta":true,"limit":5}}')
     await run('settings set /config free.new=false free.beta=x --force', 0, /free.beta has the type boolean.*string/)
     const own = await settings(orders, '/config', { defaults: { free: {} } })
-    await run('settings set /config free.beta=false free.limit=unlimited', 0, /beta has the type string.*limit has/s)
+    await run('settings set /config free.beta=false free.limit=unlimited', 1, /beta has the type string.*limit has/s)
+    await run('settings set /config free.beta=false free.limit=unlimited --force')
     expect(own.value.free).to.deep.equal({ beta: false, limit: 'unlimited', new: false })
     expect(await run('settings set /config free.beta=on')).not.to.include('has the type')
   })
 
-  it('warns of a word that a coercion turns into a number', async () => {
+  it('refuses a word that a coercion would turn into a number', async () => {
     const limit = z.coerce.number().default(100)
     await settings(orders, '/config', { schema: z.object({ a: limit, b: limit }) })
-    await run(
-      'settings set /config a=off b=null',
-      0,
-      /a has the type number.*boolean.*JSON.*b has the type number.*null/s,
-    )
+    await run('settings set /config a=off b=null --force', 1, /refuses a.*refuses b/s)
     expect(await run('settings set /config a=0 b=1')).not.to.include('has the type')
   })
 
@@ -108,13 +105,60 @@ describe('W18: a change that the instances check', function () {
     expect(await stored()).to.equal('{"most":null}')
   })
 
-  it('stores no text that a coercion would misread, even if another service needs text', async () => {
+  it('stores false as a text that a coercion reads too, if another service needs text', async () => {
     const own = await settings(orders, '/config', { schema: z.object({ pay: z.coerce.boolean().default(true) }) })
     const other = await settings(gateway, '/config', { defaults: { pay: '' } })
-    await run('settings set /config pay=false', 1, /gateway at .* refuses pay/)
-    await other.close()
     await run('settings set /config pay=false')
-    expect(own.value.pay).to.equal(false)
+    expect([own.value.pay, other.value.pay]).to.deep.equal([false, 'false'])
+  })
+
+  it('stores an empty value only with --force', async () => {
+    const own = await settings(orders, '/config', { defaults: { prefix: 'a' } })
+    await run('settings set /config prefix=', 64, /is empty/)
+    await run('settings set /config prefix= --force')
+    expect(own.value.prefix).to.equal('')
+  })
+
+  it('replaces and removes a name of an .env file by its setting', async () => {
+    await gateway.create('/shop.env', '{"DRY_RUN":"true","TLS__PORT":"1"}')
+    const own = await settings(orders, '/shop.env', { defaults: { dryRun: false, tls: { port: 443 } } })
+    await run('settings set /shop.env dryRun=false')
+    await run('settings unset /shop.env tls.port')
+    expect(own.value).to.deep.equal({ dryRun: false, tls: { port: 443 } })
+    expect(await stored('/shop.env')).to.equal('{"dryRun":false}')
+  })
+
+  it('gets the values that each service uses, without secrets and the texts of variables', async () => {
+    await gateway.create('/config', '{"retries":5,"password":"hunter2"}')
+    const defaults = { retries: 2, password: '', url: '', tls: { port: 443 } }
+    const variables = { APP_RETRIES: '7', APP_URL: 'postgres://ada:sesame@db' }
+    await settings(gateway, '/config', { defaults, secrets: ['password'], env: 'APP', variables })
+    const schema = z
+      .object({ retries: z.number(), password: z.string(), hosts: z.set(z.string()).default(new Set(['a'])) })
+      .transform(all => ({ ...all, dsn: `ada:${all.password}` }))
+    await settings(orders, '/config', { schema, secrets: ['password'] })
+    const output = await run('settings get /config', 0, /./)
+    expect(
+      output
+        .replace(/ at .*/g, '')
+        .replace(/ +/g, ' ')
+        .split('\n'),
+    ).to.deep.equal([
+      '/config of gateway',
+      ' retries 7 APP_RETRIES',
+      ' password [secret] /config',
+      ' url [hidden] APP_URL',
+      ' tls.port 443 default',
+      '/config of orders',
+      ' retries 5 /config',
+      ' password [secret] /config',
+      ' hosts ["a"] schema',
+      ' dsn [hidden] schema',
+    ])
+    const { keys } = JSON.parse(await run('settings get /config tls --json', 0, /./))
+    expect(keys).to.deep.equal([{ name: 'tls.port', type: 'number', from: 'default', value: '443' }])
+    await run('settings get /config missing', 1, /no instance has settings at \/config with missing/)
+    await run('settings get /other', 1, /no instance has settings at \/other/)
   })
 
   it('writes no refused value, and shows it to no subscriber or log', async () => {
@@ -262,18 +306,18 @@ describe('W18: a change that the instances check', function () {
     expect(await stored()).to.equal('{"limits":{"a":5,"b":7},"tags":{"a":"x","b":"7"},"opt":null,"name":"null"}')
   })
 
-  it('needs --force for a changed list with items unlike its default', async () => {
+  it('refuses a changed list with items unlike its default, and no change beside a stored one', async () => {
+    await gateway.create('/config', '{"ports":["a"]}')
     await settings(orders, '/config', { defaults: { ports: [80], pool: 1 } })
-    await run('settings set /config ports=["a"]', 1, /expects other items in ports.*--force/s)
-    await run('settings set /config ports=["a"] --force')
+    await run('settings set /config ports=["b"] --force', 1, /refuses ports: has items of another type/)
     await run('settings set /config pool=2 --dry-run', 0, /^no instance refuses/)
   })
 
   it('writes no file beside an invalid one, and names the unused keys of a .env file', async () => {
     const folder = testFolder()
     await settings(orders, '/config/b.env', { defaults: { retries: 1 } })
-    writeFileSync(join(folder, 'b.env'), 'RETRIES=2')
-    await run(`sync ${folder} /config --once --check`, 1, /no instance uses RETRIES/)
+    writeFileSync(join(folder, 'b.env'), 'RETRYS=2')
+    await run(`sync ${folder} /config --once --check`, 1, /no instance uses RETRYS/)
     writeFileSync(join(folder, 'a.yaml'), 'retries: [')
     await run(`sync ${folder} /config --wait --check --force`, 1, /a\.yaml: line.*\n.*until all are valid$/)
     expect(await gateway.exists('/config')).to.equal(undefined)

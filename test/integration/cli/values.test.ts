@@ -31,8 +31,25 @@ describe('values and names on the command line', function () {
       expect((await run(line)).stdout, line).to.include('Options')
   })
 
-  it('warns when an empty standard input empties a znode', async () => {
-    expect(await reported('set /a -')).to.deep.equal([0, 'standard input is empty, so /a gets an empty value'])
+  it('empties a znode by an empty input or output only with --allow-empty', async () => {
+    for (const line of [
+      ['set', '/a', '-'],
+      ['update', '/a', '--', 'true'],
+      ['update', '/a', '--', 'echo'],
+    ]) {
+      await run('set /a old')
+      const { code, stderr } = await place.run(line)
+      expect([code, stderr.includes('--allow-empty'), await stored()], stderr).to.deep.equal([64, true, 'old'])
+      expect((await place.run(line.toSpliced(2, 0, '--allow-empty'))).code).to.equal(0)
+      expect((await stored()).trim()).to.equal('')
+      expect((await place.run(line)).code).to.equal(0)
+    }
+  })
+
+  it('empties settings only with --allow-empty', async () => {
+    await run('set /a {"retries":1}')
+    expect((await place.run(['set', '/a', ''])).code).to.equal(64)
+    expect((await place.run(['set', '/a', '', '--allow-empty'])).code).to.equal(0)
   })
 
   it('stores JSON as it was typed in the shell and in a step', async () => {
@@ -44,9 +61,12 @@ describe('values and names on the command line', function () {
     }
   })
 
-  it('warns where the rules of sh remove what looks like part of a value', async () => {
-    for (const value of ['{"a":1,}', "{'a':1}", 'name="x"', 'C:\\data', '#ff0000'])
-      expect((await run('shell', { stdin: `create /a ${value} \n` })).stderr, value).to.include('removed, as in sh')
+  it('refuses a line if the rules of sh would remove what looks like part of a value', async () => {
+    await run('set /a old')
+    for (const command of ['shell', 'multi'])
+      for (const value of ['{"a":1,}', "{'a':1}", 'name="x"', 'C:\\data', '#ff0000'])
+        expect((await run(command, { stdin: `set /a ${value} \n` })).stderr, value).to.include('removed, as in sh')
+    expect(await stored()).to.equal('old')
   })
 
   it('shows the control characters of a name as escapes', async () => {

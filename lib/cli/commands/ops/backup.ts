@@ -10,7 +10,7 @@ export const backup = command({
   name: 'backup',
   summary: 'saves a consistent copy of a running peer',
   details: `The client needs every permission on /, and must be allowed to read every znode.
-FILE is replaced only by a complete backup; - is standard output. With a key it is encrypted.
+An earlier backup is replaced only by a complete one; - is standard output. With a key it is encrypted.
 ${KEY_SOURCES}`,
   operands,
   flags: backupFlags,

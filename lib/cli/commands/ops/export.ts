@@ -1,5 +1,6 @@
 /** `vivarium export`. */
 import { command, OPTIONAL_PATH } from '../../command.js'
+import { forceFlag, refuseOtherFile } from '../../output-file.js'
 import { serverFlags } from '../../server-flags.js'
 
 export const exportTree = command({
@@ -7,16 +8,17 @@ export const exportTree = command({
   summary: 'writes a subtree as lines of JSON, for import',
   details:
     'The export has the data, the ACL and the Stat of each znode. Ephemeral znodes are left out.\n' +
-    'Without FILE, or with -, it goes to standard output. FILE is replaced only by a complete export.',
+    'Without FILE, or with -, it goes to standard output. An earlier export is replaced only by a complete one.',
   operands: [OPTIONAL_PATH, { name: 'FILE', kind: 'file', optional: true }],
-  flags: { 'no-acl': { help: 'leaves ACLs out' }, ...serverFlags },
+  flags: { 'no-acl': { help: 'leaves ACLs out' }, ...forceFlag, ...serverFlags },
   examples: ['vivarium export /app app.jsonl', 'vivarium export / --server zk1:2181 | gzip > all.jsonl.gz'],
   async run(call) {
     const { out, signal } = call
     const [path = call.workingPath ?? '/', file = '-'] = call.operands
     const { copyFromEnsemble } = await import('../../migration/ensemble-reader.js')
-    const { exportLines } = await import('../../migration/export-file.js')
+    const { beginsAsExport, exportLines } = await import('../../migration/export-file.js')
     const { blocksOf, printLines, saveFile } = await import('../../migration/export-output.js')
+    if (file !== '-' && !call.flags.force) await refuseOtherFile(file, 'an export', beginsAsExport)
     const copy = await copyFromEnsemble(await call.connect(), path, { acls: !call.flags['no-acl'], signal })
     out.notes(copy.notes)
     if (file === '-') return printLines(exportLines(copy), out, signal)

@@ -2,7 +2,7 @@
 
 import { command, PATH } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
-import { formatAclEntry, parseAcl, permissionsOf, warnOfPasswords } from './acl-text.js'
+import { formatAclEntry, parseAcl, permissionsOf } from './acl-text.js'
 import { reader, readFlags } from './read.js'
 import { versionFlag } from './write.js'
 
@@ -33,7 +33,6 @@ auth::cdrwa stands for the identities of this session. The ID of digest is USER:
   examples: ['vivarium acl /config auth::cdrwa,world:anyone:r --auth-file alice.txt'],
   async run({ operands: [path, ...entries], flags: { version }, connect, out, signal }) {
     const acl = entries.flatMap(parseAcl)
-    warnOfPasswords(acl, out)
     out.result({ path, stat: await (await connect()).setAcl(path!, acl, { version, signal }) })
   },
 })

@@ -1,7 +1,6 @@
 /** Parses and formats ACLs in zkCli's syntax: `world:anyone:r,digest:alice:HASH:cdrwa`. */
 import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.js'
 import { refuse } from '../../command.js'
-import type { Output } from '../../output.js'
 
 const { CREATE, DELETE, READ, WRITE, ADMIN } = Permission
 const letters = Object.entries({ c: CREATE, d: DELETE, r: READ, w: WRITE, a: ADMIN })
@@ -17,19 +16,18 @@ export function parseAcl(text: string): Acl {
       const [, scheme, id, given] =
         /^([\w-]+):((?:(?!,[\w-]+:).)*):([cdrwa]*)$/.exec(entry) ??
         refuse('each entry of an ACL is SCHEME:ID:PERMISSIONS, with permissions out of cdrwa, like world:anyone:r')
+      if (scheme === 'digest') refusePassword(id!)
       const perms = letters.reduce((sum, [letter, bit]) => (given!.includes(letter) ? sum | bit : sum), 0)
       return { scheme: scheme!, id: id!, perms }
     })
 }
 
-/** `digest:alice:secret:r` is valid but matches no client. The warning omits the password. */
-export function warnOfPasswords(acl: Acl | undefined, out: Pick<Output, 'warn'>): void {
-  for (const { scheme, id } of acl ?? []) {
-    const [user, hash] = id.split(':')
-    if (scheme !== 'digest' || hash === undefined || HASH.test(hash)) continue
-    const remedy = 'For a password, write auth::PERMISSIONS and add --auth digest:USER:PASSWORD'
-    out.warn(`no password matches the entry for digest:${user}, because it has no hash in Base64. ${remedy}`)
-  }
+/** `digest:alice:secret:r` would lock alice out, and show the password to each reader of the ACL. */
+function refusePassword(id: string): void {
+  const [user, hash] = id.split(':')
+  if (hash === undefined || HASH.test(hash)) return
+  const remedy = 'For a password, write auth::PERMISSIONS and add --auth digest:USER:PASSWORD'
+  refuse(`no password matches the entry for digest:${user}, because it has no hash in Base64. ${remedy}`)
 }
 
 export function permissionsOf({ perms }: AclEntry): string {

@@ -22,7 +22,9 @@ export const checkFlags = {
 /** Of `settings set` and `unset`, which always check. */
 export const keyFlags = {
   'dry-run': { help: 'only asks the instances, and writes nothing' },
-  force: checkFlags.force,
+  force: {
+    help: 'writes although an instance cannot answer, none uses the key, or the value is empty or of another type',
+  },
   'wait-timeout': checkFlags['wait-timeout'],
 } as const
 

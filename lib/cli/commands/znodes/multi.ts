@@ -11,7 +11,6 @@ import { readLines } from '../../input.js'
 import { parse } from '../../parse.js'
 import { report } from '../../run.js'
 import { wordsOf } from '../../shell/words.js'
-import { warnOfPasswords } from './acl-text.js'
 import { reader, readFlags } from './read.js'
 import { kindFlags, kindOf, versionFlag } from './write.js'
 import { givenValue, VALUE, valueFields, valueFlags, withValue } from './znode-value.js'
@@ -40,8 +39,7 @@ The exit code is that of the first step that fails. Messages count the steps fro
     const steps: Step[] = []
     for (const [index, line] of lines.entries()) {
       const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`
-      const warn = (message: string): void => call.out.warn(`${place}: ${message}`)
-      const step = await stepOf(line, call, warn).catch(({ code, reason }: ZooKeeperError) => {
+      const step = await stepOf(line, call).catch(({ code, reason }: ZooKeeperError) => {
         throw new ZooKeeperError(code, `${place}: ${reason}`)
       })
       if (step !== undefined) steps.push(step)
@@ -58,7 +56,6 @@ function isRead(step: Step): step is ReadOp {
 }
 
 async function writeAll(call: Call<typeof readFlags>, steps: readonly MultiOp<Uint8Array>[]): Promise<number> {
-  for (const step of steps) if (step.kind === 'create') warnOfPasswords(step.options.acl, call.out)
   const results = await (await call.connect()).multi(steps, { signal: call.signal })
   for (const [index, { kind: step, path }] of steps.entries()) {
     const result = results[index]
@@ -112,12 +109,8 @@ const syntaxes: readonly StepSyntax[] = [
 ]
 
 /** Undefined for a blank line and for a comment. */
-async function stepOf(
-  line: string,
-  call: Call<typeof valueFlags>,
-  warn: (message: string) => void,
-): Promise<Step | undefined> {
-  const words = line.trimStart().startsWith('[') ? wordsInJson(line) : wordsOf(line, warn)
+async function stepOf(line: string, call: Call<typeof valueFlags>): Promise<Step | undefined> {
+  const words = line.trimStart().startsWith('[') ? wordsInJson(line) : wordsOf(line)
   if (words.length === 0) return undefined
   const syntax =
     syntaxes.find(({ name }) => name === words[0]) ??
@@ -129,7 +122,10 @@ async function stepOf(
     refuse('an ephemeral znode would end with this command; use vivarium create or vivarium shell')
   if ((word === '-' && !parsed.isLastLiteral) || flags.file === '-')
     refuse('a step cannot read standard input; use --file, or -- before the value -')
-  return syntax.make(path!, flags, await givenValue(call, word, { ...parsed, flags }))
+  const value = await givenValue(call, word, { ...parsed, flags })
+  if (syntax.name === 'set' && flags.file !== undefined && value?.length === 0)
+    refuse(`${flags.file} is empty. For an empty value write ''`)
+  return syntax.make(path!, flags, value)
 }
 
 function wordsInJson(line: string): readonly string[] {

@@ -30,8 +30,12 @@ export async function setKeys(call: KeyCall): Promise<number> {
     return { ...keyOf(word.slice(0, at)), text: word.slice(at + 1) }
   })
   refuseOverlaps(given)
-  for (const { key, text } of given)
-    if (text === '') call.out.warn(`the value of ${key} is empty. To go back to its default, use settings unset`)
+  // An unset variable of the shell gives an empty value.
+  const empty = given.find(({ text }) => text === '')
+  if (empty !== undefined && !call.flags.force)
+    refuse(
+      `the value of ${empty.key} is empty. settings unset goes back to its default, and --force stores the empty text`,
+    )
   const zk = await call.connect()
   const draft = new SettingsDraft(zk, path, call.signal)
   const placed = []
@@ -43,14 +47,15 @@ export async function setKeys(call: KeyCall): Promise<number> {
   }))
   const typed = await askInstances(call, zk, path, texts)
   const consumers = typed.instances.flatMap(each => each.consumers)
+  const retyped: string[] = []
   const values = placed.map(({ names, key, text, value: before }) => {
     const answers = consumers.flatMap(({ types = [] }) => types.filter(each => each.key === key))
     const value = answers.length > 0 ? readAsAnswered(text, answers) : readUndeclared(text, before, consumers)
     const usual = answers.length > 0 ? answers.find(each => each.usual)?.usual : typeNameOf(before ?? value)
     if (usual !== undefined && (value !== null || answers.length > 0) && usual !== typeNameOf(value))
-      call.out.warn(
+      retyped.push(
         `${key} has the type ${usual}, and its new value has the type ${typeNameOf(value)}. ` +
-          'If that is not intended, set it again, in JSON: a number as 20, a boolean as false',
+          'Write a number as 20, and a boolean as false',
       )
     return { names, value }
   })
@@ -64,7 +69,7 @@ export async function setKeys(call: KeyCall): Promise<number> {
   const listed = new Set(checked.instances.map(({ id }) => id))
   const dropped = typed.instances.filter(each => isAwaited(each) && !listed.has(each.id))
   const unanswered = [...checked.unanswered, ...dropped.flatMap(whyUnanswered)]
-  return finish(call, { keys: given, draft, edit }, { ...checked, unanswered })
+  return finish(call, { keys: given, draft, edit }, { ...checked, unanswered, unused: [...checked.unused, ...retyped] })
 }
 
 export async function unsetKeys(call: KeyCall): Promise<number> {

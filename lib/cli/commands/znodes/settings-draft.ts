@@ -7,6 +7,8 @@ import { changedFields } from '../../../client/calls/confirmation.js'
 import { type MultiOp, op } from '../../../client/calls/transaction.js'
 import type { Client } from '../../../client/client.js'
 import { except } from '../../../client/session/reply-error.js'
+import { lettersOf } from '../../../client/settings/environment.js'
+import { isEnvFile } from '../../../client/settings/file-znodes.js'
 import { DEPTH_MAX, fieldOf } from '../../../client/settings/merged-sources.js'
 import { jsonReading } from '../../../client/settings/readings.js'
 import { jsonOrText } from '../../../client/settings/tree-source.js'
@@ -86,7 +88,7 @@ export class SettingsDraft {
       for (const [name, part] of Object.entries(value)) await this.set([...names, name], part)
       return
     }
-    const text = this.#texts.get(znode) ?? znode.before
+    const text = this.#textWithout(znode, variableNames(znode, field))
     // Other tools read a small znode with plain text, so it gets no quotes unless it needs them.
     const isPlain = field.length === 0 && isPlainText(value) && !text.trimStart().startsWith('"')
     const object = text.trimStart().startsWith('{') ? text : '{}'
@@ -96,10 +98,12 @@ export class SettingsDraft {
 
   /** Removes the key from each znode that has it. Resolves with false if none has. */
   async unset(names: readonly string[]): Promise<boolean> {
-    const places = (await this.#placesOf(names)).filter(({ field, value }) => field.length === 0 || value !== undefined)
+    const places = (await this.#placesOf(names)).filter(
+      ({ znode, field, value }) => field.length === 0 || value !== undefined || variableNames(znode, field).length > 0,
+    )
     for (const { znode, field } of places) {
       if (field.length === 0) await this.#delete(znode)
-      else this.#texts.set(znode, withoutField(this.#texts.get(znode) ?? znode.before, field))
+      else this.#texts.set(znode, this.#textWithout(znode, [field, ...variableNames(znode, field)]))
     }
     return places.length > 0
   }
@@ -118,6 +122,10 @@ export class SettingsDraft {
         : this.#zk.multi(steps, options)
     const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NOT_EMPTY'] as const
     if ((await except(conflicts, written)) === undefined) throw overtaken(this.#root)
+  }
+
+  #textWithout(znode: Znode, fields: readonly (readonly string[])[]): string {
+    return fields.reduce((text, field) => withoutField(text, field), this.#texts.get(znode) ?? znode.before)
   }
 
   #stepOf(znode: Znode): MultiOp<Uint8Array> {
@@ -159,6 +167,14 @@ export class SettingsDraft {
     this.#read.set(path, znode)
     return znode
   }
+}
+
+/** The other spellings of a field in an `.env` file, such as `TLS__PORT` for `tls.port`. */
+function variableNames({ path, value }: Znode, field: readonly string[]): string[][] {
+  if (!isEnvFile(path) || !isPlainObject(value)) return []
+  const id = field.map(lettersOf).join('.')
+  const isSame = (name: string) => name !== field[0] && name.split('__').map(lettersOf).join('.') === id
+  return Object.keys(value).flatMap(name => (isSame(name) ? [[name]] : []))
 }
 
 function isPlainText(value: unknown): value is string {

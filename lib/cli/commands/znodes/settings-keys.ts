@@ -1,4 +1,4 @@
-/** `vivarium settings set` and `unset`. */
+/** `vivarium settings get`, `set` and `unset`. */
 import { command, PATH, subcommand } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { keyFlags } from './check-flag.js'
@@ -14,6 +14,17 @@ const shared = {
   },
   hints: { BAD_VERSION: 'Run the command again' },
 } as const
+
+export const settingsGet = command({
+  name: 'settings',
+  summary: 'prints the values that the running instances use, and where each comes from',
+  details: 'Instances with the same values are shown together. Secrets and the texts of variables are hidden.',
+  operands: [subcommand('get'), PATH, { name: 'KEY', repeats: true, optional: true }],
+  flags: serverFlags,
+  examples: ['vivarium settings get /config', 'vivarium settings get /config tls.port'],
+  exitCodes: { 1: 'no instance has such settings, or the list is incomplete' },
+  run: async call => (await import('./settings-values.js')).getValues(call),
+})
 
 export const settingsSet = command({
   ...shared,

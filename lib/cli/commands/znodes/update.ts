@@ -1,20 +1,20 @@
 /** `vivarium update`: compare-and-set with a program as the update function. */
 import type { ChildProcess } from 'node:child_process'
-import { command, PATH } from '../../command.js'
+import { command, PATH, refuse } from '../../command.js'
 import { readAll } from '../../input.js'
 import { serverFlags } from '../../server-flags.js'
 import { programExitCodes, startProgram } from './child-program.js'
-import { valueFields } from './znode-value.js'
+import { emptyFlag, valueFields } from './znode-value.js'
 
 export const update = command({
   name: 'update',
   writes: true,
   summary: 'pipes the value of a znode through a command, and writes the result',
   details: `If another client writes meanwhile, COMMAND runs again, until --timeout.
-If COMMAND fails, nothing is written, and its exit code is passed on.`,
+If COMMAND fails, nothing is written, and its exit code is passed on. An empty output is refused.`,
   operands: [PATH],
   runsProgram: true,
-  flags: serverFlags,
+  flags: { ...emptyFlag, ...serverFlags },
   examples: ["vivarium update /config/limits -- jq -c '.burst += 10'"],
   exitCodes: { 2: 'the znode does not exist', ...programExitCodes },
   async run(call) {
@@ -30,6 +30,9 @@ If COMMAND fails, nothing is written, and its exit code is passed on.`,
       const result = child && (await readAll(child.stdout!, 'the output of the command'))
       failure = await exitCode
       if (failure !== 0) throw new Error(`the command has ended with ${failure}, so ${path} stays as it is`)
+      // `jq` prints nothing for a filter that selects nothing, and a program that edits a file in place prints nothing.
+      if (isBlank(result) && !isBlank(value) && !call.flags['allow-empty'])
+        refuse(`the command has printed nothing, so ${path} stays as it is. --allow-empty stores that`)
       return result
     }
     try {
@@ -45,3 +48,7 @@ If COMMAND fails, nothing is written, and its exit code is passed on.`,
     return failure
   },
 })
+
+function isBlank(bytes: Uint8Array | undefined): boolean {
+  return new TextDecoder().decode(bytes).trim() === ''
+}

@@ -13,10 +13,10 @@ import { TIMER_MS_MAX } from '../../../model/timing.js'
 import { parentOf } from '../../../model/tree/path.js'
 import { command, type FlagValues, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
-import { parseAcl, warnOfPasswords } from './acl-text.js'
+import { parseAcl } from './acl-text.js'
 import { askInstances, type CheckCall, checkFlags, passes, printVerdict, requireUnchanged } from './check-flag.js'
 import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from './settings.js'
-import { givenValue, VALUE, valueFlags } from './znode-value.js'
+import { emptyFlag, givenValue, VALUE, valueFlags } from './znode-value.js'
 
 export const versionFlag = {
   version: { short: 'v', value: 'N', range: [-(2 ** 31), 2 ** 31 - 1], help: 'only if it has this version' },
@@ -68,7 +68,6 @@ export const create = command({
   async run(call) {
     const { operands, flags, out, signal } = call
     const options = { ...kindOf(flags), parents: flags.parents, ifMissing: flags['if-missing'], signal }
-    warnOfPasswords(options.acl, out)
     const value = await givenValue(call, operands[1])
     const zk = await call.connect()
     const path = await zk.create(operands[0]!, value, options)
@@ -95,6 +94,7 @@ export const set = command({
   flags: {
     ...valueFlags,
     ...versionFlag,
+    ...emptyFlag,
     upsert: { help: 'creates a missing znode' },
     parents: { short: 'p', help: 'with --upsert, also creates missing ancestors' },
     ...waitFlags,
@@ -122,17 +122,14 @@ export const set = command({
     // An unset variable, or a failed program before the pipe, must not empty the znode.
     if (given === undefined && value?.length === 0)
       refuse("VALUE is missing, and standard input is empty. For an empty value write ''")
-    if (word === '-' && value?.length === 0) out.warn(`standard input is empty, so ${path} gets an empty value`)
     const zk = await call.connect()
     await checkWait(call, zk, path!)
     const isEmpty = value?.length === 0
     const before =
       flags.wait || flags.check || isEmpty ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal })) : undefined
-    if (isEmpty && isPlainObject(settingIn(before?.value))) {
-      const effect = `an empty value puts the settings of ${path} back to their defaults`
-      if (flags.wait || flags.check) refuse(`${effect}. If you want that, write '{}'`)
-      out.warn(effect)
-    }
+    if (isEmpty && !flags['allow-empty']) refuseLoss(path!, before?.value, word === '')
+    if (isEmpty && (flags.wait || flags.check) && isPlainObject(settingIn(before?.value)))
+      refuse(`an empty value puts the settings of ${path} back to their defaults. If you want that, write '{}'`)
     const options = { version: flags.version, upsert: flags.upsert, parents: flags.parents, signal }
     const stat = await (flags.check ? setChecked(call, zk, path!, value!, options) : zk.set(path!, value, options))
     if (stat === undefined) return 1
@@ -146,6 +143,13 @@ export const set = command({
     return awaitInstances(call, zk, change, async () => (await zk.exists(path!, { signal }))?.mzxid === stat.mzxid)
   },
 })
+
+/** @param isArgument the value is `''`, which an unset variable gives too. Otherwise a file or a pipe was empty. */
+function refuseLoss(path: string, before: Uint8Array | undefined, isArgument: boolean): void {
+  if (isPlainObject(settingIn(before)))
+    refuse(`an empty value puts the settings of ${path} back to their defaults. Write '{}', or add --allow-empty`)
+  if (before?.length && !isArgument) refuse(`the input is empty, so ${path} stays as it is. --allow-empty stores that`)
+}
 
 /** Resolves with undefined if the check fails. */
 async function setChecked(

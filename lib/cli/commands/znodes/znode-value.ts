@@ -14,6 +14,8 @@ export const valueFlags = {
   base64: { help: 'decodes the value from Base64' },
 } as const
 
+export const emptyFlag = { 'allow-empty': { help: 'lets an empty value replace another one' } } as const
+
 /** Undefined if neither an argument nor a file is given. The argument `-` means standard input, except after `--`. */
 export async function givenValue(
   call: Call<typeof valueFlags>,

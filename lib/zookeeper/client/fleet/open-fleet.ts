@@ -50,6 +50,8 @@ export interface FleetDependencies extends Pick<WireDependencies, 'clock' | 'ran
 export interface Fleet {
   /** Reads the store. Rejects with its errors, or with CONNECTION_LOSS if no fleet runs. */
   members(): Promise<Server[]>
+  /** The list that `members` has last read. */
+  list(): DynamicConfig | undefined
   /** Why what `members` has last returned may be out of date. */
   whyStale(): string | undefined
   /** They reach what `members` has last returned. */
@@ -99,6 +101,7 @@ export async function openFleet(store: string | Store, options: ConnectOptions):
       list = await readList()
       return list.members.map(({ address }) => ({ path: address, isPeer: true }))
     },
+    list: () => list,
     whyStale,
     dependencies: deps,
     close,
