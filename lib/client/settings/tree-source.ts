@@ -3,14 +3,17 @@
  *
  * - `/config/gateway/tls/port` is the setting `tls.port`.
  * - A small znode holds JSON, or plain text as other tools write it.
+ * - A default that a write has stored from its schema sets nothing.
  * - The codec never throws. It returns a validation error that quotes no data, because they may be secret.
  */
 
 import type { SchemaIssue } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
-import type { Codec } from '../values/codec.js'
+import { type Codec, json, text } from '../values/codec.js'
+import { withoutMarked } from '../values/default-marks.js'
 import { isPlainObject } from '../values/frozen.js'
+import { withoutSchema } from '../values/schema.js'
 import { isEnvFile, isYamlFile, type Naming, putEnvFile } from './file-znodes.js'
 import type { MergedSources, Origin } from './merged-sources.js'
 import { jsonReading } from './readings.js'
@@ -23,14 +26,16 @@ export type Content =
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   if (text === '') return { value: undefined }
-  const value = jsonReading(text)
+  const value = jsonReading(withoutMarked(text))
   if (value === undefined) return { value: text, source: text }
   return typeof value === 'string' ? { value } : { value, source: text }
 })
 
 /** Wraps the application's codec. */
 export function contentBy(codec: Codec<unknown>): Codec<Content> {
-  return contentOf(codec.name, bytes => ({ value: codec.decode(bytes) }))
+  const chosen = (bytes: Uint8Array) =>
+    withoutSchema(codec) === json ? text.encode(withoutMarked(text.decode(bytes))) : bytes
+  return contentOf(codec.name, bytes => ({ value: codec.decode(chosen(bytes)) }))
 }
 
 function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Content> {
