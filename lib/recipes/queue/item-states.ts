@@ -102,7 +102,11 @@ async function readSome(
   return Promise.all(
     states.map(async state => {
       if (state.status !== 'running' || state.pointer === undefined) return state
-      return { ...state, lease: (await childrenOf(zk, layout.entry(state.id), signal))[0] }
+      const [lease] = await childrenOf(zk, layout.entry(state.id), signal)
+      if (lease !== undefined) return { ...state, lease }
+      const lock = await answered(internalsOf(zk), signal, () => zk.exists(layout.lock(state.id), { signal }))
+      // An item that has lost its lease meanwhile would look like one of kazoo.
+      return lock?.czxid === state.lock!.czxid ? state : (await readSome({ zk, layout }, [state.id], signal))[0]!
     }),
   )
 }

@@ -1,5 +1,5 @@
 /**
- * What an operator does to a queue, and the calls for one key (K20, K21).
+ * What an operator does to a queue, and the calls for one key (K21, K22).
  * - No call touches a running item.
  * - A call on all items lists them first. It changes no item that is put later, so it ends beside any producer.
  * - Its writes have many items each, and are pipelined. After a conflict, it reads again and writes smaller ones.

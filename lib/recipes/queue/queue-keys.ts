@@ -1,5 +1,5 @@
 /**
- * Items with a key (K20). The pointer `keys/<hash>/<entry>` names the key's item, and changes in its transactions.
+ * Items with a key (K21). The pointer `keys/<hash>/<entry>` names the key's item, and changes in its transactions.
  * - No two items get the same name. So a step on a pointer cannot hit a later item of the key.
  * - A put on a running item overwrites its value, and writes the next run into the pointer. The taker ends the item
  *   only at the pointer's version of its claim. Otherwise it, or the taker after a crash, queues the next run.

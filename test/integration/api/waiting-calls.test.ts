@@ -24,7 +24,7 @@ const WITHOUT_LIMITS = [
   ...['clockOf', 'leader', 'kill', 'restart', 'partition', 'heal', 'pause', 'resume', 'advance', 'close'].map(
     name => `Ensemble.${name}`,
   ),
-  ...['Lease.check', 'Lease.abortWith', 'QueueItem.noteStop', 'Bus.publish', 'Bus.subscribers'],
+  ...['Lease.check', 'Lease.abortWith', 'QueueItem.noteStop', 'QueueItem.skip', 'Bus.publish', 'Bus.subscribers'],
 ]
 /** They end the peer, so each has a test of its own. */
 const ENDING_THE_PEER = ['Peer.close', 'Peer.leave']

@@ -32,6 +32,7 @@ import { permissionsSuite } from './recipes/permissions.js'
 import { persistentNodeSuite } from './recipes/persistent-node.js'
 import { queueSuite } from './recipes/queue.js'
 import { queueFaultsSuite } from './recipes/queue-faults.js'
+import { queueKeysSuite } from './recipes/queue-keys.js'
 import { rateLimiterSuite } from './recipes/rate-limiter.js'
 import { readWriteLockSuite } from './recipes/read-write-lock.js'
 import { scheduleSuite } from './recipes/schedule.js'
@@ -72,6 +73,7 @@ export const suites = [
   permissionsSuite,
   persistentNodeSuite,
   queueFaultsSuite,
+  queueKeysSuite,
   queueSuite,
   rateLimiterSuite,
   readWriteLockSuite,

@@ -1,0 +1,187 @@
+/**
+ * K21 and K22: the keys of a queue, as its callers know them, compared with the one committed sequence.
+ * Each put has a value of its own. The sequence says which is the last of its key, and what each claim has found.
+ */
+import { nameOf, parentOf } from '../../../lib/model/tree/path.js'
+import type { QueueItem } from '../../../lib/recipes/index.js'
+import { Violation } from '../checkers/violation.js'
+import type { Chain, Committed } from '../host/checkers/chain.js'
+
+export interface KeyedPut {
+  readonly key: string
+  readonly value: string
+  readonly priority: number
+  /** The world's time before which it must not run. */
+  readonly dueAt: number
+  /** Its puts take effect in their order. */
+  readonly caller: object
+  state: 'called' | 'refused' | 'committed'
+  /** A taker has called `done` on a delivery of this value. */
+  hasRun: boolean
+}
+
+interface Key {
+  last: KeyedPut | undefined
+  id: string | undefined
+  /** Since the last put. */
+  claims: number
+  /** How often its item has changed, and how often it was removed without a run. */
+  changes: number
+  removals: number
+  /** The calls of `cancel` that are in flight, or whose outcome is unknown. */
+  cancels: number
+}
+
+interface Claim {
+  readonly last: KeyedPut | undefined
+  readonly claims: number
+  readonly isPaused: boolean
+}
+
+export class KeyedItems {
+  /** The calls of `purge` that are in flight, or whose outcome is unknown. */
+  purges = 0
+  readonly #chain: Chain
+  readonly #root: string
+  readonly #puts: KeyedPut[] = []
+  readonly #keys = new Map<string, Key>()
+  /** By the path of the lease. */
+  readonly #claims = new Map<string, Claim>()
+
+  constructor(chain: Chain, root: string) {
+    this.#chain = chain
+    this.#root = root
+  }
+
+  get isPaused(): boolean {
+    return this.#chain.now(`${this.#root}/paused`) !== undefined
+  }
+
+  /** The number of items that can be taken, now or after their delay. */
+  get left(): number {
+    return this.#names('entries').length - this.#names('dead').length
+  }
+
+  key(name: string): Key {
+    const fresh = { last: undefined, id: undefined, claims: 0, changes: 0, removals: 0, cancels: 0 }
+    if (!this.#keys.has(name)) this.#keys.set(name, fresh)
+    return this.#keys.get(name)!
+  }
+
+  newPut(terms: Pick<KeyedPut, 'key' | 'priority' | 'dueAt' | 'caller'>): KeyedPut {
+    const put: KeyedPut = { ...terms, value: `${this.#puts.length}`, state: 'called', hasRun: false }
+    this.#puts.push(put)
+    return put
+  }
+
+  putOf(value: string | undefined): KeyedPut {
+    const put = this.#puts[Number(value)]
+    if (put === undefined) throw new Violation('K21', `an item has the value '${value}', which was never put`)
+    return put
+  }
+
+  /** @param outcome `done`, or that of the error */
+  wasPut(put: KeyedPut, outcome: string | undefined): void {
+    // A later put of the same write may have replaced it at once.
+    const own = this.#puts
+      .slice(Number(put.value))
+      .filter(({ key, caller }) => key === put.key && caller === put.caller)
+    if (outcome === 'done' && !own.some(({ state }) => state === 'committed'))
+      throw new Violation('K21', `${put.value} was put, and has never been in the queue`)
+    if (outcome === 'done' || outcome === 'unknown') return
+    if (put.state === 'committed') throw new Violation('K21', `the put of ${put.value} failed, and took effect`)
+    put.state = 'refused'
+  }
+
+  /** @param now undefined if the clocks do not agree */
+  delivered({ value, lease, priority, deliveries }: QueueItem<string>, now: number | undefined): void {
+    const put = this.putOf(value)
+    const claim = this.#claims.get(lease.path)!
+    if (claim.isPaused) throw new Violation('K22', `${value} was claimed during a pause, and runs`)
+    if (put !== claim.last) throw new Violation('K21', `${value} runs in place of ${claim.last?.value}`)
+    if (deliveries > claim.claims) throw new Violation('K21', `${value} counts the deliveries of an older value`)
+    if (priority !== put.priority) throw new Violation('K21', `${value} has the priority of an older value`)
+    if (now !== undefined && now < put.dueAt) throw new Violation('K21', `${value} runs ${put.dueAt - now} ms early`)
+  }
+
+  /** Returns a check for the end of a call that must change all items in this state. */
+  expectChangeOf(call: string, state: 'queued' | 'dead'): () => void {
+    const stateOf = (id: string) => {
+      if (this.#names('dead').includes(id)) return 'dead'
+      return this.#names(`entries/${id}`).length > 0 ? 'running' : 'queued'
+    }
+    const before = [...this.#keys.values()].flatMap(key =>
+      key.id !== undefined && stateOf(key.id) === state ? { key, changes: key.changes } : [],
+    )
+    return () => {
+      const left = before.find(({ key, changes }) => key.changes === changes)
+      if (left !== undefined) throw new Violation('K22', `${call} has left ${left.key.id}`)
+    }
+  }
+
+  committed({ changes }: Committed): void {
+    const own = changes.filter(({ path }) => path.startsWith(`${this.#root}/`))
+    if (own.length === 0) return
+    const deletes = (folder: string, name?: string) =>
+      own.some(
+        ({ type, path }) => type === 'deleted' && parentOf(path) === folder && (name ?? nameOf(path)) === nameOf(path),
+      )
+    const items = this.#items()
+    for (const [name, key] of this.#keys) {
+      const { id, last } = key
+      if (id !== undefined && own.some(({ path }) => path.includes(id))) key.changes++
+      if (id === undefined || items.has(name)) continue
+      key.id = undefined
+      if (deletes(`${this.#root}/entries/${id}`)) {
+        if (!last!.hasRun) throw new Violation('K21', `${last!.value} is the last value of its key, and has never run`)
+        continue
+      }
+      key.removals++
+      const isDead = deletes(`${this.#root}/dead`, id)
+      if (key.cancels === 0 && (isDead || this.purges === 0))
+        throw new Violation('K22', `${last!.value} is removed, and no call has asked for that`)
+    }
+    for (const [name, { id, put }] of items) this.#found(this.key(name), id, put)
+    for (const { type, path } of own) {
+      const key = [...this.#keys.values()].find(({ id }) => parentOf(path) === `${this.#root}/entries/${id}`)
+      if (type === 'created' && key !== undefined)
+        this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused })
+    }
+    if (this.#names('keys').length !== items.size) throw new Violation('K21', 'a key has no item')
+  }
+
+  /** A restore has lost some puts, and has brought back some items that were done. */
+  wentBack(): void {
+    const items = this.#items()
+    for (const [name, key] of this.#keys)
+      Object.assign(key, { id: items.get(name)?.id, last: items.get(name)?.put, claims: Number.POSITIVE_INFINITY })
+  }
+
+  #found(key: Key, id: string, put: KeyedPut): void {
+    const isNew = key.id === undefined
+    key.id = id
+    if (put === key.last && !isNew) return
+    if (put.state === 'refused') throw new Violation('K21', `${put.value} is in the queue although its put failed`)
+    if (put.state === 'committed') throw new Violation('K21', `${put.value} has come back after ${key.last?.value}`)
+    if (key.last?.caller === put.caller && Number(key.last.value) > Number(put.value))
+      throw new Violation('K21', `${put.value} has replaced the later ${key.last.value}`)
+    put.state = 'committed'
+    key.last = put
+    key.claims = 0
+  }
+
+  /** By key. */
+  #items(): Map<string, { readonly id: string; readonly put: KeyedPut }> {
+    const items = new Map<string, { id: string; put: KeyedPut }>()
+    for (const id of this.#names('entries')) {
+      const put = this.putOf(this.#chain.now(`${this.#root}/entries/${id}`)?.value)
+      if (items.has(put.key)) throw new Violation('K21', `the key ${put.key} has two items`)
+      items.set(put.key, { id, put })
+    }
+    return items
+  }
+
+  #names(folder: string): readonly string[] {
+    return this.#chain.now(`${this.#root}/${folder}`)?.children ?? []
+  }
+}

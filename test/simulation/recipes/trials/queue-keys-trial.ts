@@ -1,0 +1,144 @@
+/**
+ * Producers that put and cancel a few keys, workers whose concurrency changes, and operators that pause and purge.
+ * - K1: two items of a key never run at once. K21 and K22: keyed-items.ts.
+ * - K23: no item begins above the current concurrency.
+ */
+import { BehaviorSubject } from 'rxjs'
+import { text } from '../../../../lib/client/values/codec.js'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
+import { Violation } from '../../checkers/violation.js'
+import { KeyedItems } from '../keyed-items.js'
+import type { Life } from '../life.js'
+import { leftIn } from '../work.js'
+import type { MakeTrial } from './trial.js'
+
+const PATH = '/recipes/keyed'
+const KEYS = ['a', 'b', '', 'ä/..', '\ud800', '\ud801']
+const LIMITS = ['OPERATION_TIMEOUT', 'SESSION_EXPIRED']
+const LOST = ['LEASE_LOST', 'ABORTED']
+/** The clocks of the peers differ by less. */
+const SKEW_MS = 100
+
+export const queueKeysTrial: MakeTrial = world => {
+  const { chain, grants, random } = world
+  const items = new KeyedItems(chain, PATH)
+  const handlers = new Set<{ readonly life: Life }>()
+
+  /** Resolves with the result, or else with the outcome of the error. A restore makes that `unknown`. */
+  const attempt = async <R>(life: Life, what: string, call: (timeout: number | undefined) => Promise<R>) => {
+    const wentBack = chain.watchLoss(life.zk.session.id)
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : undefined
+    let outcome: string | undefined = 'done'
+    const result = await life.call(
+      what,
+      () => call(timeout),
+      LIMITS,
+      error => {
+        outcome = error.outcome
+      },
+    )
+    return wentBack() ? { result: undefined, outcome: 'unknown' } : { result, outcome }
+  }
+
+  const put = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const [key, priority, delay] = [random.pick(KEYS), random.pick([1, 100, 100, 100]), random.pick([0, 0, 0, 500])]
+    const made = items.newPut({ key, priority, dueAt: world.now() + delay - SKEW_MS, caller: queue })
+    const { outcome } = await attempt(life, 'put', timeout => queue.put(made.value, { key, priority, delay, timeout }))
+    items.wasPut(made, outcome)
+  }
+
+  const cancel = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const name = random.pick(KEYS)
+    const key = items.key(name)
+    const { removals } = key
+    key.cancels++
+    const { result, outcome } = await attempt(life, 'cancel', timeout => queue.cancel(name, { timeout }))
+    if (outcome !== 'unknown') key.cancels--
+    if (result === true && key.removals === removals) throw new Violation('K21', 'cancel has removed nothing')
+  }
+
+  const purge = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const check = items.expectChangeOf('purge', 'queued')
+    items.purges++
+    const { outcome } = await attempt(life, 'purge', timeout => queue.purge({ timeout }))
+    if (outcome !== 'unknown') items.purges--
+    if (outcome === 'done') check()
+  }
+
+  const putBackAll = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const check = items.expectChangeOf('putBackAll', 'dead')
+    if ((await attempt(life, 'putBackAll', timeout => queue.putBackAll({ timeout }))).outcome === 'done') check()
+  }
+
+  const pause = async (life: Life, queue: Queue<string>): Promise<void> => {
+    await attempt(life, 'pause', timeout => queue.pause({ timeout }))
+    await life.pause(random.waiting(50))
+    await attempt(life, 'resume', timeout => queue.resume({ timeout }))
+  }
+
+  const produce = async (life: Life, queue: Queue<string>): Promise<void> => {
+    while (life.goesOn) {
+      await Promise.all(Array.from({ length: random.pick([1, 1, 4]) }, () => put(life, queue)))
+      if (random.withProbability(0.25)) await random.pick([cancel, cancel, purge, putBackAll, pause])(life, queue)
+      await life.pause(random.waiting(random.pick([10, 300])))
+    }
+    while (life.lives && items.left > 0) {
+      if (items.isPaused) await attempt(life, 'resume', () => queue.resume())
+      await life.pause(100)
+    }
+  }
+
+  const handle = async (life: Life, item: QueueItem<string>): Promise<void> => {
+    const made = items.putOf(item.value)
+    if (!item.lease.whyEnded) items.delivered(item, world.clocksAgree() ? world.now() : undefined)
+    grants.granted({ what: `key ${KEYS.indexOf(made.key)}`, lease: item.lease, life }, others => others.length > 0)
+    await life.pause(random.waiting(random.pick([5, 100])))
+    const how = life.goesOn ? random.pick(['done', 'done', 'done', 'retry', 'fail', 'release']) : 'done'
+    if (how === 'retry') await life.call('retry', () => item.retry({ delay: random.pick([0, 200]) }), LOST)
+    else if (how === 'fail') await life.call('fail', () => item.fail('of no use'), LOST)
+    else if (how === 'release') await life.call('release', () => item.lease.release())
+    else {
+      made.hasRun = true
+      await life.call('done', () => item.done(), LOST)
+    }
+  }
+
+  const consume = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const isOver = (): boolean => !life.lives || (!life.goesOn && items.left === 0)
+    while (!isOver()) {
+      const concurrency = new BehaviorSubject(2)
+      let running = 0
+      const counted = (item: QueueItem<string>) =>
+        world.noting(async () => {
+          if (++running > concurrency.value) throw new Violation('K23', `${running} items at ${concurrency.value}`)
+          const handler = { life }
+          handlers.add(handler)
+          await handle(life, item)
+          handlers.delete(handler)
+          running--
+        })
+      // It is asked every 50 ms.
+      const { signal, cancel } = life.givingUp(() => {
+        concurrency.next(life.goesOn ? random.below(4) : 2)
+        return isOver()
+      })
+      await life.call('work', () => queue.work(counted, { signal, concurrency }))
+      cancel()
+      await life.pause(1)
+    }
+  }
+
+  /** A handler outlives `work` if its client has ended. Its pause must not count as a timer of the recipe. */
+  const runningHandler = () =>
+    [...handlers].some(({ life }) => life.process.alive) ? { row: 'K5', what: 'a handler never ends' } : undefined
+
+  return {
+    async work(life) {
+      const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: 3 })
+      await Promise.all([produce(life, queue), consume(life, queue)])
+    },
+    wentBack: () => items.wentBack(),
+    committed: entry => items.committed(entry),
+    unsettled: () => leftIn(chain, `${PATH}/takers`, `${PATH}/puts`, `${PATH}/delayed`) ?? runningHandler(),
+  }
+}
