@@ -125,6 +125,10 @@ async function readLetter(context: QueueContext, id: string, signal: AbortSignal
 }
 
 /** The first step deletes the letter. */
-function write({ zk }: QueueContext, steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal): Promise<void> {
+function write(
+  { durableZk: zk }: QueueContext,
+  steps: readonly MultiOp<Uint8Array>[],
+  signal: AbortSignal,
+): Promise<void> {
   return once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
 }

@@ -47,7 +47,7 @@ export class PutSteps<T> {
   }
 
   private constructor(context: QueueContext, puts: readonly Put<T>[], acl: Acl, now: TimeBounds | undefined) {
-    const { zk, layout } = context
+    const { durableZk: zk, layout } = context
     this.#context = context
     this.#puts = puts
     this.#acl = acl

@@ -53,14 +53,14 @@ const WRITES_AT_ONCE = 16
 const SPLITS_MAX = 4
 const SPLIT_INTO = 4
 
-export async function pause({ zk, layout, folders }: QueueContext, signal: AbortSignal): Promise<void> {
+export async function pause({ durableZk: zk, layout, folders }: QueueContext, signal: AbortSignal): Promise<void> {
   await untilDone(internalsOf(zk), signal, async () => {
     await folders.restore(signal)
     await zk.create(layout.paused, undefined, { ifMissing: true, acl: await folders.acl(signal), signal })
   })
 }
 
-export async function resume({ zk, layout }: QueueContext, signal: AbortSignal): Promise<void> {
+export async function resume({ durableZk: zk, layout }: QueueContext, signal: AbortSignal): Promise<void> {
   await untilDone(internalsOf(zk), signal, () => zk.delete(layout.paused, { ifExists: true, signal }))
 }
 
@@ -218,11 +218,15 @@ async function changeAll(
  * Resolves with the conflict that has prevented the write, if any.
  * Any step could also fail because of a taker. So the write creates a receipt, which tells a retry what has happened.
  */
-async function writeOnce({ zk, layout, folders }: QueueContext, steps: Steps, signal: AbortSignal): Promise<unknown> {
+async function writeOnce(
+  { zk, durableZk, layout, folders }: QueueContext,
+  steps: Steps,
+  signal: AbortSignal,
+): Promise<unknown> {
   const internals = internalsOf(zk)
   const receipt = joinPath(layout.puts, uuid(internals.random))
   const all = [op.create<Uint8Array>(receipt, undefined, { ephemeral: true, acl: folders.lastAcl }), ...steps]
-  const write = inOneSession(internals, () => zk.withCodec(raw).multi(all, { signal }))
+  const write = inOneSession(internals, () => durableZk.withCodec(raw).multi(all, { signal }))
   let conflict: unknown
   try {
     await once(internals, signal, 'NODE_EXISTS', write)

@@ -11,6 +11,7 @@ import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { raw, text } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
 import { parseAs } from '../../model/members/member-list.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
@@ -68,6 +69,23 @@ interface NextRun {
 export function hashOfKey(call: string, key: unknown): string {
   if (typeof key !== 'string') throw badArguments(`${call}: key must be a string, not ${typeof key}`)
   return createHash('sha256').update(key, 'utf16le').digest('base64url').slice(0, HASH_LENGTH)
+}
+
+/** The zxid of the put that gave an item its value. The pointer of a next run names it, since a taker wrote that. */
+export function putOf({
+  stat,
+  pointer,
+}: {
+  readonly stat: Stat
+  readonly pointer: ReadValue<Uint8Array> | undefined
+}): bigint {
+  if (pointer === undefined) return stat.czxid
+  const named = pointer.value?.length ? parseAs(namesPut, new TextDecoder().decode(pointer.value)) : undefined
+  return named === undefined ? pointer.stat.mzxid : BigInt(named.put)
+}
+
+function namesPut(value: unknown): value is { readonly put: string } {
+  return /^\d{1,19}$/.test(Object(value).put)
 }
 
 export function nextRunOf(pointer: ReadValue<Uint8Array> | undefined): NextRun | undefined {
@@ -147,12 +165,13 @@ export function newItemSteps(
   hash: string,
   { data, priority, delay, now }: KeyedValue,
   { acl, number }: Placement,
+  pointerData?: Uint8Array,
 ): Steps {
   const position = delay === 0 ? { number } : { until: now!.latest + delay }
   const id = keyedEntry(priority, position, uuid(internalsOf(zk).random).slice(0, 8), hash)
   return [
     ...(delay === 0 ? [] : layout.park(id, now!, delay, acl, lengthData(now!, delay))),
-    op.create<Uint8Array>(layout.pointer(id), undefined, { acl }),
+    op.create(layout.pointer(id), pointerData, { acl }),
     op.create(layout.entry(id), data, { acl }),
   ]
 }
@@ -176,11 +195,12 @@ export async function nextRunSteps(context: QueueContext, id: string, signal: Ab
   const now = whole === 0 ? undefined : await time.now(signal)
   // The time is too late if a clock was ahead at the put.
   const delay = now === undefined || until <= now.earliest ? 0 : Math.min(whole, Math.max(1, until - now.latest))
+  const put = text.encode(JSON.stringify({ put: String(putOf({ stat: entry.stat, pointer })) }))
   const placement = { acl: await folders.acl(signal), number: nextNumber(entries.stat) }
   return [
     op.delete(layout.pointer(id), { version: pointer.stat.version }),
     ...removal,
-    ...newItemSteps(context, hashOf(id)!, { data: entry.value, priority, delay, now }, placement),
+    ...newItemSteps(context, hashOf(id)!, { data: entry.value, priority, delay, now }, placement, put),
   ]
 }
 
