@@ -1,0 +1,107 @@
+/** A queue in a fleet with a store: what waits for the store, and what goes on while it is down. */
+import { expect } from 'chai'
+import type { Client } from '../../../../lib/client/client.js'
+import { json, op } from '../../../../lib/index.js'
+import { Queue } from '../../../../lib/recipes/index.js'
+import { upTo } from '../../../support/peers/observations.js'
+import { runTrials } from './random/lossy-restores.js'
+import { connectWorker } from './services/leases.js'
+import { beginIdle } from './services/service-story.js'
+import { storeRun } from './store-run.js'
+import type { StoredFleet } from './stored-fleet.js'
+import { storeFaults } from './virtual-store.js'
+
+type Play = (fleet: StoredFleet, queue: Queue<unknown>, zk: Client<unknown>) => Promise<void>
+
+/** Runs it with the client of a member, and with one of `connect()`. */
+function story(name: string, play: Play): void {
+  for (const isRemote of [false, true])
+    it(`${name}${isRemote ? ', over connect()' : ''}`, async () => {
+      const withQueue = async (fleet: StoredFleet): Promise<void> => {
+        const [instance] = await beginIdle(fleet, 1)
+        const zk = (isRemote ? (await connectWorker(fleet)).zk : instance!.zk!).withCodec(json)
+        await play(fleet, new Queue(zk, '/q'), zk)
+      }
+      expect((await storeRun({ name, play: withQueue }, 1)).violation?.message).to.equal(undefined)
+    })
+}
+
+/** Resolves with the result or the error, and fails if there is none in time. */
+async function endOf<R>(fleet: StoredFleet, call: Promise<R>, withinMs = 3000): Promise<R> {
+  let end: { readonly result: R } | undefined
+  const note = (result: R) => (end = { result })
+  call.then(note, note)
+  await fleet.until('K7', () => end === undefined && 'a call does not end', withinMs)
+  return end!.result
+}
+
+describe('a queue with a store', function () {
+  this.timeout(120_000)
+
+  story('K7: its workers go on while the store is down, but run no item that it lacks', async (fleet, queue) => {
+    const puts = [
+      queue.putAll(['plain', 'throws', 'fails']),
+      queue.put('delayed', { delay: 12_000 }),
+      queue.put('first', { key: 'a' }),
+    ]
+    await endOf(fleet, Promise.all(puts))
+    await endOf(fleet, queue.put('held', { key: 'b', priority: 0 }))
+    const held = await endOf(fleet, queue.take())
+    await endOf(fleet, queue.put('next run', { key: 'b' }))
+    fleet.failStore(storeFaults.down)
+    const unstored = [queue.put('urgent', { priority: 1 }), queue.put('second', { key: 'a' })]
+    await fleet.pass(100)
+    const runs: unknown[] = []
+    const stop = new AbortController()
+    const working = queue.work(
+      item => {
+        if (item.value === 'throws' && item.deliveries < 5) throw new Error('not yet')
+        runs.push(item.value)
+        return item.value === 'fails' && item.fail('of no use')
+      },
+      { signal: stop.signal },
+    )
+    await fleet.pass(10_000)
+    await endOf(fleet, held.done())
+    await fleet.pass(12_000)
+    expect(runs).to.deep.equal(['plain', 'fails', 'next run', 'delayed', 'throws'])
+    fleet.heal()
+    await endOf(fleet, Promise.all(unstored), 40_000)
+    await fleet.until('K7', () => runs.length < 7 && 'the stored items do not run', 3000)
+    expect(runs.slice(5)).to.deep.equal(['urgent', 'second'])
+    stop.abort()
+    await endOf(fleet, working)
+  })
+
+  story('K7: a put, a result and the calls of an operator wait for the store', async (fleet, queue, zk) => {
+    const queues = upTo(6).map(n => new Queue(zk, `/q${n}`))
+    for (const each of [queue, ...queues]) await endOf(fleet, each.put(1, { key: 'a' }))
+    const item = await endOf(fleet, queue.take())
+    await endOf(fleet, queues[3]!.pause())
+    await endOf(
+      fleet,
+      queues[5]!.take().then(each => each.fail('of no use')),
+    )
+    fleet.failStore(storeFaults.down)
+    const limits = { timeout: 3000 }
+    const calls = [
+      item.done([op.create('/result')], limits),
+      queues[0]!.put(2, limits),
+      queues[1]!.cancel('a', limits),
+      queues[2]!.pause(limits),
+      queues[3]!.resume(limits),
+      queues[4]!.purge(limits),
+      queues[5]!.putBackAll(limits),
+    ]
+    const errors = await endOf(fleet, Promise.all(calls.map(call => call.then(String, error => error))), 4000)
+    for (const error of errors) expect([error.code, error.outcome]).to.deep.equal(['OPERATION_TIMEOUT', 'unknown'])
+    for (const error of errors) expect(error.message).to.contain('store')
+    fleet.heal()
+  })
+
+  it('K21: keeps the promises of keys through lossy restores', async () => {
+    const { violation, counts } = await runTrials(['queue-keys'])
+    expect(violation, violation?.message).to.equal(undefined)
+    expect(counts['lossy restores']).to.be.at.least(1)
+  })
+})
