@@ -29,7 +29,7 @@ async function outputsOf(folder: string, programs: readonly Program[]): Promise<
   const mark = '--- next program'
   const names = programs.map((_, index) => `./run-${index + 1}.mjs`)
   for (const [index, { text }] of programs.entries()) writeFileSync(join(folder, names[index]!), text)
-  const forget = "(await import('node:fs')).rmSync('.vivarium', { recursive: true, force: true })"
+  const forget = ";(await import('node:fs')).rmSync('.vivarium', { recursive: true, force: true })"
   const all = join(folder, 'all.mjs')
   writeFileSync(all, names.map(name => `${forget}\nawait import('${name}')\nconsole.log('${mark}')\n`).join(''))
   const program = new RunningProgram(process.execPath, [all], { cwd: folder, env })
