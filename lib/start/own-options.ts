@@ -101,5 +101,6 @@ async function inDefaultFolder(variables: Variables, { id: _, ...lone }: PeerOpt
   await prepareFolder(variables)
   const member = memberOptions(new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK }))
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
-  return { address: LOOPBACK, make: () => ({ ...member.peer, ...lone, transport: tcp(member.tcp) }) }
+  const options = { ...member.peer, ...lone, skipsEndedMembers: true }
+  return { address: LOOPBACK, make: () => ({ ...options, transport: tcp(member.tcp) }) }
 }

@@ -59,14 +59,18 @@ describe('start() without variables', function () {
     expect(statSync(join(cwd, '.vivarium/secret')).mode & 0o077).to.equal(0)
   })
 
-  it('goes on from a copy that was made while a process ran', async () => {
+  it('takes a copy of the folder for another fleet, while the original runs', async () => {
     const original = stay()
     await countOf(original)
     original.signal('SIGSTOP')
     const copy = testFolder()
     cpSync(cwd, copy, { recursive: true })
-    await original.kill()
+    original.signal('SIGCONT')
+    const first = cwd
     cwd = copy
+    expect(await once()).to.include('count: 2')
+    expect(await once()).to.include('count: 3')
+    cwd = first
     expect(await once()).to.include('count: 2')
   })
 

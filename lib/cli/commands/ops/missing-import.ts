@@ -41,11 +41,13 @@ export async function requireImport(
     if (others.length > 0) say(`${files} are not imported here. Waiting for the member that has imported them`)
     if (others.length === 0 || (!(await someListens(transport!, others, signal)) && !signal.aborted)) {
       const where =
-        others.length === 0 ? 'Run' : 'No other member runs. Start the one with the import, or run on one only'
+        others.length === 0
+          ? 'To import them, run'
+          : 'No other member runs. Start the one with the import, or run on one only'
       throw new ZooKeeperError(
         'BAD_OPTIONS',
-        `this peer would serve an empty tree, because ${files} are not imported. ${where}: ` +
-          `${importCommand(cfg, folders)}\nTo begin empty, move version-2 away, or name another dataDir`,
+        `this peer would serve an empty tree, because ${files} are not imported. ` +
+          `To begin empty, move version-2 away, or name another dataDir. ${where}: ${importCommand(cfg, folders)}`,
       )
     }
   }
