@@ -47,6 +47,8 @@ export interface CallScope {
    * written the value of its last `get`.
    */
   needs?: { zxid: Zxid; read?: Zxid | 'missing' }
+  /** Called when the call has its answer, and begins to wait for the store. */
+  readonly onStoreWait?: (() => void) | undefined
   /** Only while the tracing channel has a subscriber. */
   readonly span: TracedCall | undefined
 }

@@ -5,7 +5,7 @@
  * - The counters of a client share the last stamp. A new one costs a write.
  * - A read asks for one only near the expiry. If that write is refused, the read uses the clock of this process.
  */
-import { op } from '../../client/calls/transaction.js'
+import { readLeaderTime } from '../../client/calls/recipe-calls.js'
 import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import { FirstSeen } from '../../client/shared/first-seen.js'
 import { badArguments } from '../../client/values/client-options.js'
@@ -104,7 +104,9 @@ async function leftByStampMs(znode: CountedZnode, stat: Stat, signal: AbortSigna
     if (leftMs > 0 || last.time >= expiresAt) return leftMs
   }
   try {
-    const time = await stamp(znode, signal)
+    // A write to a child does not renew the counter.
+    const { zk, path, acl } = znode
+    const time = await readLeaderTime(zk, joinPath(path, 'time'), await aclFor(zk, path, signal, acl), signal)
     stamps.set(internals, { time, sentAt: now })
     return expiresAt - time
   } catch (error) {
@@ -113,14 +115,4 @@ async function leftByStampMs(znode: CountedZnode, stat: Stat, signal: AbortSigna
     if (hasCode(error, 'NO_AUTH')) return leftByOwnClockMs(znode, stat)
     throw error
   }
-}
-
-/** Reads the leader's time by a write that leaves no znode, and does not renew the counter. */
-async function stamp({ zk, path, acl: option }: CountedZnode, signal: AbortSignal | undefined): Promise<number> {
-  const [child, acl] = [joinPath(path, 'time'), await aclFor(zk, path, signal, option)]
-  const [, written] = await zk.multi(
-    [op.create(child, undefined, { acl }), op.set(child, undefined), op.delete(child)],
-    { signal },
-  )
-  return written.mtime
 }

@@ -5,6 +5,7 @@
  * - All znodes are persistent, so a part stays done after its process exits.
  */
 import { map, type Observable } from 'rxjs'
+import { ON_STORE_WAIT, type StoreWaitOptions } from '../../client/calls/recipe-calls.js'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
@@ -84,11 +85,15 @@ export class Latch {
         const part = joinPath(this.path, `part-${options.part ?? uuid(this.#internals.random)}`)
         if (part.lastIndexOf('/') !== this.path.length)
           throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: part must not have a slash: ${options.part}`)
-        const report = () => untilDone(this.#internals, signal, () => this.#report(part, signal))
+        const report = async (limit: ConcurrencyLimit): Promise<number> => {
+          let makeWay!: () => void
+          await limit.enter(signal, new Promise(resolve => (makeWay = resolve)))
+          return untilDone(this.#internals, signal, () => this.#report(part, signal, makeWay)).finally(makeWay)
+        }
         return reports.use(
           { zk: this.#zk, owner: this.#internals, path: this.path },
           () => new ConcurrencyLimit(1),
-          limit => limit.run(signal, report),
+          report,
         )
       },
       ['part'],
@@ -129,7 +134,8 @@ export class Latch {
     return this.#remaining(stat)
   }
 
-  async #report(part: string, signal: AbortSignal): Promise<number> {
+  /** @param makeWay lets the next part begin while this one waits for the store */
+  async #report(part: string, signal: AbortSignal, makeWay: () => void): Promise<number> {
     const [zk, count] = [this.#zk.withCodec(text), `${this.#count}`]
     const acl = await aclFor(zk, this.path, signal, this.#acl)
     const stat = await this.#agreed(acl, signal)
@@ -141,7 +147,8 @@ export class Latch {
     ]
     if (left === 1) steps.push(op.create<string>(joinPath(this.path, 'open'), undefined, { acl }))
     try {
-      await zk.multi(steps, { signal })
+      const options: StoreWaitOptions = { signal, [ON_STORE_WAIT]: makeWay }
+      await zk.multi(steps, options)
       return left - 1
     } catch (error) {
       // The part was already reported, perhaps by an unanswered attempt.

@@ -1,6 +1,7 @@
 /**
  * Publishes the messages of one `Topic` object, in the order of the calls, each once.
  * - One write is in flight at a time. Messages that come meanwhile share the next one.
+ * - The writes of a burst share their wait for the store, if it has just confirmed one.
  * - Publishers do not conflict, since the ensemble numbers the messages.
  * - A publisher trims the backlog before its next write, so the backlog is bounded at any rate.
  */
@@ -84,21 +85,39 @@ export class TopicWriter {
     this.#isWriting = true
     // Messages of the same event-loop turn join the first write.
     await undefined
-    while (this.#waiting.size > 0) await this.#publishAll(this.#nextBatch())
+    // A write that does not wait is not refused in an outage. So only the messages that waited at a confirmation go ahead.
+    for (let ahead = 0; this.#waiting.size > 0; ) {
+      const batch = this.#nextBatch()
+      ahead -= batch.length
+      const waits = ahead < 0 || this.#waiting.size === 0
+      const isWritten = await this.#publishAll(batch, waits)
+      if (waits) ahead = isWritten ? this.#waiting.size : 0
+    }
     this.#isWriting = false
   }
 
-  /** Never rejects. */
-  async #publishAll(batch: readonly Message[]): Promise<void> {
+  /**
+   * Resolves with whether one write has published the batch. Never rejects.
+   * @param waits false to resolve before the store has the write. The calls still wait for that.
+   */
+  async #publishAll(batch: readonly Message[], waits: boolean): Promise<boolean> {
     try {
       const calls = batch.map(({ signal }) => signal)
-      const size = await this.#work.run(calls, cancelled => this.#write(batch, cancelled))
-      for (const { resolve } of batch) resolve()
+      const size = await this.#work.run(calls, cancelled => this.#write(batch, waits, cancelled))
+      if (waits) for (const { resolve } of batch) resolve()
+      else this.#settleWhenStored(batch)
       if (size === undefined || size > this.#backlog * (1 + SLACK)) await this.#trim()
+      return true
     } catch (error) {
-      if (needsSplit(batch, error)) for (const half of halvesOf(batch)) await this.#publishAll(half)
+      if (needsSplit(batch, error)) for (const half of halvesOf(batch)) await this.#publishAll(half, waits)
       else for (const { reject } of batch) reject(error)
+      return false
     }
+  }
+
+  #settleWhenStored(batch: readonly Message[]): void {
+    const stored = this.#internals.durability.stored(undefined)
+    for (const { resolve, reject } of batch) stored.then(resolve, error => reject(inDoubt(error)))
   }
 
   #nextBatch(): Message[] {
@@ -115,13 +134,17 @@ export class TopicWriter {
   }
 
   /** Resolves with the number of messages in the topic, or with undefined if that answer was lost. */
-  async #write(batch: readonly Message[], signal: AbortSignal | undefined): Promise<number | undefined> {
+  async #write(
+    batch: readonly Message[],
+    waits: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<number | undefined> {
     const internals = this.#internals
     const { messages } = this.#layout
     for (const retry = new Retry(internals, undefined); ; ) {
       try {
         this.#acl ??= await aclFor(this.#zk, messages, signal, this.#aclOption)
-        return await this.#attempt(batch, this.#acl, signal)
+        return await this.#attempt(batch, this.#acl, waits, signal)
       } catch (error) {
         if (isUnknown(error)) throw error
         if (hasCode(error, 'SESSION_EXPIRED')) await internals.nextSession({ signal })
@@ -131,8 +154,13 @@ export class TopicWriter {
     }
   }
 
-  async #attempt(batch: readonly Message[], acl: Acl, signal: AbortSignal | undefined): Promise<number | undefined> {
-    const zk = this.#zk
+  async #attempt(
+    batch: readonly Message[],
+    acl: Acl,
+    waits: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<number | undefined> {
+    const zk = waits ? this.#zk : withoutStoreWait(this.#zk)
     const internals = this.#internals
     const layout = this.#layout
     const receipt = layout.receipt(uuid(internals.random))
@@ -152,7 +180,7 @@ export class TopicWriter {
     const discardReceipt = () =>
       void answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
     try {
-      await once(internals, signal ?? NEVER, 'NODE_EXISTS', write)
+      await once(internals, signal ?? NEVER, 'NODE_EXISTS', write, waits)
     } catch (error) {
       if (signal?.aborted && isUnknown(error)) discardReceipt()
       throw error
