@@ -25,7 +25,7 @@ import { type ScopeOptions, type WaitOptions, withLimits } from '../lease/scope.
 import { markStale, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { claimName, type NameClaim } from './default-names.js'
-import { PersistentNode } from './persistent-node.js'
+import { type MemberNodeOptions, OF_GROUP, PersistentNode } from './persistent-node.js'
 
 /** The details that a member publishes. */
 export interface MemberProfile<T> {
@@ -158,7 +158,8 @@ export class Group<T = unknown> {
     const [internals, path] = [internalsOf(this.#zk), joinPath(this.path, name)]
     const taken = (owner: bigint) =>
       internals.warn(NAME_TAKEN, { path, session: `0x${BigInt.asUintN(64, owner).toString(16)}` })
-    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile, { acl }, acl, taken)
+    const ofMember: MemberNodeOptions = { acl, [OF_GROUP]: { ancestorsAcl: acl, taken } }
+    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile, ofMember)
     if (claim !== undefined) {
       const next = (isPresent: boolean) => Object.assign(claim, { isPresent })
       node.present$.subscribe({ next, error: claim.release, complete: claim.release })

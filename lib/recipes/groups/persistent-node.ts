@@ -30,6 +30,19 @@ export interface PersistentNodeOptions {
   readonly acl?: Acl | undefined
 }
 
+export const OF_GROUP = Symbol('the group of a member')
+
+interface GroupContext {
+  readonly ancestorsAcl: Acl | undefined
+  /** Called once for each other session that keeps the znode beyond a session timeout. */
+  readonly taken: (owner: bigint) => void
+}
+
+/** Only a `Group` gives these. */
+export interface MemberNodeOptions extends PersistentNodeOptions {
+  readonly [OF_GROUP]?: GroupContext
+}
+
 /** The session of a crashed predecessor outlives its timeout by up to a tick, or by an election. */
 const TAKEN_AFTER_TIMEOUTS = 1.5
 
@@ -55,8 +68,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   readonly #zk: Client<T>
   readonly #internals: ClientInternals
   readonly #acl: Acl | undefined
-  readonly #ancestorsAcl: Acl | undefined
-  readonly #taken: ((owner: bigint) => void) | undefined
+  readonly #group: GroupContext | undefined
   readonly #present = new BehaviorSubject(false)
   readonly #closing = new AbortController()
   readonly #kept: Promise<void>
@@ -65,7 +77,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   #end: unknown
   /** A write was begun, so `close()` must look for the znode. */
   #hasWritten = false
-  /** The last session that `#taken` has reported. */
+  /** The last session that the group was told of. */
   #reported: bigint | undefined
   #wake: () => void = () => undefined
   #closed: Promise<void> | undefined
@@ -75,24 +87,14 @@ export class PersistentNode<T> implements AsyncDisposable {
    * Throws BAD_ARGUMENTS for an invalid path.
    *
    * @param value must not be changed afterwards, because the znode may be created again. Use `set`.
-   * @param ancestorsAcl internal: the option `acl` of a `Group`
-   * @param taken internal: called once for each other session that keeps the znode beyond a session timeout
    */
-  constructor(
-    zk: Client<T>,
-    path: string,
-    value?: T,
-    options: PersistentNodeOptions = {},
-    ancestorsAcl?: Acl,
-    taken?: (owner: bigint) => void,
-  ) {
+  constructor(zk: Client<T>, path: string, value?: T, options: PersistentNodeOptions = {}) {
     this.path = checkedPath('PersistentNode', path)
     checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#acl = options.acl
-    this.#ancestorsAcl = ancestorsAcl
-    this.#taken = taken
+    this.#group = (options as MemberNodeOptions)[OF_GROUP]
     this.#value = value
     this.#kept = this.#keep().catch((error: unknown) => this.#finish(error))
   }
@@ -263,7 +265,7 @@ export class PersistentNode<T> implements AsyncDisposable {
 
   async #create(value: T | undefined, signal: AbortSignal): Promise<void> {
     const zk = this.#zk
-    const inherited = await aclFor(zk, parentOf(this.path), signal, this.#ancestorsAcl)
+    const inherited = await aclFor(zk, parentOf(this.path), signal, this.#group?.ancestorsAcl)
     const create = () => zk.create(this.path, value, { ephemeral: true, acl: this.#acl ?? inherited, signal })
     await inContainers(zk, this.path, signal, create, inherited)
   }
@@ -305,10 +307,10 @@ export class PersistentNode<T> implements AsyncDisposable {
   }
 
   #reportLater({ timeoutMs }: HeldSession, owner: bigint): (() => void) | undefined {
-    if (this.#taken === undefined || owner === this.#reported) return undefined
+    if (this.#group === undefined || owner === this.#reported) return undefined
     return this.#internals.clock.schedule(TAKEN_AFTER_TIMEOUTS * timeoutMs, () => {
       this.#reported = owner
-      this.#taken?.(owner)
+      this.#group?.taken(owner)
     })
   }
 }
