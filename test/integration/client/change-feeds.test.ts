@@ -139,7 +139,9 @@ describe('changes$', () => {
     await zk.create('/a/new', 'new')
     let feed: Feed | undefined
     // On a busy machine the log may still reach back after one round, and the feed then replays it.
+    let rounds = 0
     do {
+      expect(++rounds, 'rounds of writes until the log is purged').to.be.at.most(10)
       feed?.stop()
       await fill(zk)
       const next = new Feed(zk.changes$('/a', { since: token }))
