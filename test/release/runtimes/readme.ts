@@ -4,15 +4,18 @@
  * Bun and Deno run the README's program and the manual's three members, with the packed package. Needs npm's registry.
  * The runtimes come from their own npm packages, and stay below node_modules/.cache.
  */
+import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { expect } from 'chai'
 import { joined, type Program, programsOf } from '../../docs/markdown.js'
 import { textOf } from '../../docs/page-list.js'
 import { exactly, startMembers } from '../../docs/page-members.js'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
+import { OF_READER, RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { npmInstall, pack, run, write } from '../bundlers/project.js'
 import { MEMBER_OUTPUT, memberProgram } from '../member-program.js'
@@ -29,6 +32,19 @@ for (let round = 0; round < 2; round++) {
   console.log(String((await zk.update('/starts', (count = 0) => count + 1, { upsert: true })).value))
   await zk.close()
 }`
+
+const VALUE = 'the password of the database. '.repeat(200)
+
+/** A member of two, which listens at its one of `ports`, and is dialled at its one of `dialled`. */
+const linkedProgram = (ports: readonly number[], dialled: readonly number[]) => `import { json, Peer } from 'vivarium'
+import { tcp } from 'vivarium/transports/tcp'
+const id = Number(process.argv[2])
+const members = { 1: 'tcp://127.0.0.1:${dialled[0]}', 2: 'tcp://127.0.0.1:${dialled[1]}' }
+const transport = tcp({ port: [${ports}][id - 1], secret: 'the secret of two runtimes' })
+const peer = await Peer.open({ id, members, dataDir: ':memory:', transport })
+await peer.serving()
+await (await peer.client({ codec: json })).create('/value-' + id, '${VALUE}')
+console.log('written')`
 
 const programs = [
   ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => marks.has('run')),
@@ -57,7 +73,10 @@ describe('the programs of the README', function () {
     await npmInstall(project, { vivarium: `file:${await pack(project)}` })
     // No check for updates, no crash reports, no warnings of a busy machine, and no files in the home directory.
     const quiet = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1', VIVARIUM_LOG_LEVEL: 'error' }
-    Object.assign(process.env, quiet, { DENO_DIR: join(project, 'deno'), BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0' })
+    Object.assign(process.env, quiet, OF_READER, {
+      DENO_DIR: join(project, 'deno'),
+      BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0',
+    })
   })
 
   for (const { name, version, flags } of runtimes)
@@ -98,10 +117,32 @@ describe('the programs of the README', function () {
         it(`program ${index + 1} prints what its page shows`, () =>
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
-      it('the counter counts', async () => {
+      it('the counter shares its count with Node.js', async () => {
         write(folder, { 'main.mjs': programsOf(textOf('README.md'))[1]!.text })
         started.push(new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder }))
         await started[0]!.line(/^count: 2$/)
+        started.push(new RunningProgram(process.execPath, ['main.mjs'], { cwd: folder }))
+        expect(Number((await started[1]!.line(/^count: (\d+)$/))[1])).to.be.at.least(2)
+      })
+
+      it('a link with a secret to Node.js is encrypted', async () => {
+        const [first, second, proxyPort] = await freePorts(3)
+        const seen: Buffer[] = []
+        await using proxy = createServer(one => {
+          const other = connect(first!, '127.0.0.1')
+          for (const side of [one, other]) side.on('data', (data: Buffer) => seen.push(data))
+          // The end of a member resets its link.
+          pipeline(one, other, one, () => {})
+        })
+        await once(proxy.listen(proxyPort, '127.0.0.1'), 'listening')
+        write(folder, { 'main.mjs': linkedProgram([first!, second!], [proxyPort!, second!]) })
+        started.push(new RunningProgram(binary, [...flags, 'main.mjs', '1'], { cwd: folder }))
+        started.push(new RunningProgram(process.execPath, ['main.mjs', '2'], { cwd: folder }))
+        await Promise.all(started.map(program => program.line(/^written$/))).finally(() =>
+          Promise.all(started.map(program => program.kill())),
+        )
+        expect(Buffer.concat(seen).length).to.be.above(2 * VALUE.length)
+        expect(Buffer.concat(seen).includes(VALUE.slice(0, 32))).to.equal(false)
       })
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
