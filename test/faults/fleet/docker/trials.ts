@@ -52,8 +52,9 @@ export async function followManual(engine: Engine): Promise<void> {
   match(await engine.shell('curl -s "$(docker compose port shop 8080)/orders"'), /"1"/)
   ok(!(await engine.shell('docker compose logs')).includes('is on no volume'))
 
-  await engine.shell(`docker compose down -v; sed '/store:\\/var/d' compose.yaml | docker compose -f - up -d --wait`)
-  await logs(/is on no volume/g, 3)
+  await engine.shell(`docker compose down -v; sed '/store:\\/var/d' compose.yaml | docker compose -f - up -d`)
+  await logs(/BAD_OPTIONS.*is on no volume/g, 3)
+  ok(!(await engine.look()).some(({ isReady }) => isReady), 'a container serves with a store on no volume')
   await engine.shell('docker compose down -v')
 }
 
