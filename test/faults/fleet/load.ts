@@ -14,8 +14,7 @@ export interface LoadFigures {
 const nothing = (): LoadFigures => ({ writes: 0, stopMs: 0, slowestMs: 0, failures: [] })
 
 export class Load {
-  /** With the time of each acknowledgement. */
-  readonly acknowledged = new Map<string, number>()
+  readonly acknowledged = new Set<string>()
   readonly #busy = new Set<Instance>()
   readonly #timer: NodeJS.Timeout
   #figures = nothing()
@@ -47,7 +46,7 @@ export class Load {
     try {
       await instance.ask('PUT', `/orders/${order}`)
       const [now, figures] = [performance.now(), this.#figures]
-      this.acknowledged.set(order, now)
+      this.acknowledged.add(order)
       figures.writes++
       figures.stopMs = Math.max(figures.stopMs, now - (this.#lastAt ?? now))
       figures.slowestMs = Math.max(figures.slowestMs, now - began)

@@ -116,12 +116,6 @@ export class Trial {
     this.results.push({ name, expected, tookMs, elections: this.#epoch - epoch, ...this.#load.take() })
   }
 
-  /** The writes that were acknowledged from this time of `performance.now()` until now may be missing later. */
-  mayLoseWritesSince(time: number): void {
-    const { acknowledged } = this.#load
-    for (const [order, at] of acknowledged) if (at >= time) acknowledged.delete(order)
-  }
-
   async close(): Promise<void> {
     this.#ended.abort()
     this.#load.close()
@@ -140,7 +134,7 @@ export class Trial {
       if (acknowledged.size < wanted) throw new Error('no write is acknowledged')
     })
     for (const instance of this.running) {
-      const before = [...acknowledged.keys()]
+      const before = [...acknowledged]
       const found = new Set((await instance.ask('GET', '/orders')) as string[])
       const lost = before.filter(order => !found.has(order))
       if (lost.length > 0) throw new Error(`${instance.launch.name} lacks ${lost.length} acknowledged writes`)

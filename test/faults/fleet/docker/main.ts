@@ -23,8 +23,6 @@ import { followManual, type Trial, trials } from './trials.js'
 
 const HOME = 'VIVARIUM_TEST_ENGINE'
 const MANUAL = 'manual'
-/** A backup lags by 5 s while the store keeps up, which a busy machine does not promise. */
-const BACKUP_MS = 15_000
 /** These remain after a crash, or come from a busy machine. */
 const HARMLESS = ['writes-lost', 'event-loop-blocked', 'process-frozen', 'repeated-elections', 'slow-leader']
 
@@ -55,11 +53,7 @@ async function settle(engine: Engine, replicas: number): Promise<void> {
   await eventually(check, LIMIT_MS, 500)
 }
 
-async function play(
-  engine: Engine,
-  load: Load,
-  { replicas, fault, mayLose, service, project }: Trial,
-): Promise<string> {
+async function play(engine: Engine, load: Load, { replicas, fault, service, project }: Trial): Promise<string> {
   const shop = { volumes: ['./contender.mjs:/app/service.js:ro'], environment: { REPORT_TO }, ...service }
   writeFileSync(join(engine.project, 'compose.override.yaml'), JSON.stringify({ services: { shop }, ...project }))
   await engine.shell(`docker compose up -d --scale shop=${replicas}`)
@@ -69,7 +63,6 @@ async function play(
 
   const pauses = [load.withoutWrite, load.withoutHolder]
   for (const each of pauses) each.longestMs = 0
-  const began = performance.now()
   const undo = await fault(engine, load)
   await load.goesOn()
   if (typeof undo === 'function') await undo()
@@ -79,8 +72,7 @@ async function play(
   const lost = await load.takeLost()
   const result = `no write for ${write} s, no holder for ${holder} s, ${lost.length} writes lost`
   deepEqual(load.holders.violations(), [])
-  const isExcused = (at: number) => mayLose && at > Math.max(began, ...lost) - BACKUP_MS
-  ok(lost.every(isExcused), `acknowledged writes are missing: ${result}`)
+  equal(lost.length, 0, `acknowledged writes are missing: ${result}`)
   return result
 }
 

@@ -10,8 +10,6 @@ export interface Trial {
   readonly replicas: number
   /** Resolves with what undoes the fault after the measurement, if anything has to. */
   fault(engine: Engine, load: Load): Promise<unknown>
-  /** The writes since the last backup may be lost. */
-  readonly mayLose?: boolean
   /** Further settings of the service, and of the project. */
   readonly service?: object
   readonly project?: object
@@ -98,7 +96,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   'crash-holder': { replicas: 3, fault: (engine, { holder }) => engine.signal([holder], 'SIGKILL') },
   'disconnect-holder': { replicas: 3, fault: disconnectHolder },
   'swap-two-of-three': { replicas: 3, fault: swapAddresses },
-  'crash-all': { replicas: 3, mayLose: true, fault: engine => engine.signal(engine.pods, 'SIGKILL') },
+  'crash-all': { replicas: 3, fault: engine => engine.signal(engine.pods, 'SIGKILL') },
   'five-to-one': { replicas: 5, fault: typing(up(1)) },
   'recreate-one': { replicas: 1, fault: typing(up(1, '--force-recreate')) },
   'down-and-up': { replicas: 2, fault: downAndUp },
@@ -106,7 +104,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   'remove-holder': { replicas: 2, fault: removeHolder },
   'freeze-holder': { replicas: 2, fault: freezeHolder },
   'swap-addresses': { replicas: 2, fault: swapAddresses },
-  'crash-all-and-remove': { replicas: 2, mayLose: true, fault: crashAndRemove },
+  'crash-all-and-remove': { replicas: 2, fault: crashAndRemove },
   init: { replicas: 2, fault: downAndUp, service: { init: true } },
   'read-only': { replicas: 2, fault: downAndUp, service: { read_only: true, cap_drop: ['ALL'] } },
   'two-networks': {

@@ -36,8 +36,8 @@ export class Load {
   readonly withoutWrite = new Pause()
   readonly withoutHolder = new Pause()
   readonly #cluster: Pods
-  /** When each order was acknowledged. */
-  readonly #orders = new Map<string, number>()
+  /** Those that were acknowledged. */
+  readonly #orders = new Set<string>()
   #sent = 0
 
   constructor(cluster: Pods, lookMs = 2000) {
@@ -61,7 +61,7 @@ export class Load {
   async write(pod: Pod): Promise<void> {
     const order = String(++this.#sent)
     await ask(pod, 'PUT', `/orders/${order}`)
-    this.#orders.set(order, performance.now())
+    this.#orders.add(order)
     this.withoutWrite.end()
   }
 
@@ -74,12 +74,12 @@ export class Load {
     await eventually(() => ok(this.withoutHolder.lastAt > written, 'no pod holds the lock'), LIMIT_MS)
   }
 
-  /** When each of the writes was acknowledged that were lost since the last call. */
-  async takeLost(): Promise<number[]> {
+  /** The acknowledged writes that were lost since the last call. */
+  async takeLost(): Promise<string[]> {
     const acknowledged = [...this.#orders]
     const kept = new Set(await eventually(() => ask<string[]>(this.holder, 'GET', '/orders'), LIMIT_MS, 500))
-    const lost = acknowledged.filter(([order]) => !kept.has(order))
-    for (const [order] of lost) this.#orders.delete(order)
-    return lost.map(([, at]) => at)
+    const lost = acknowledged.filter(order => !kept.has(order))
+    for (const order of lost) this.#orders.delete(order)
+    return lost
   }
 }

@@ -20,8 +20,6 @@ import { MIGRATION } from './tasks.js'
 import { haveVotes, type Trial, trials } from './trials.js'
 
 const HOME = 'VIVARIUM_TEST_CLUSTER'
-/** A backup lags by 5 s while the store keeps up, which a busy machine does not promise. */
-const BACKUP_MS = 15_000
 
 /** It runs outside the namespaces, because npm needs its registry. */
 async function writeImages(home: string): Promise<void> {
@@ -42,7 +40,7 @@ async function settle(cluster: Cluster, load: Load, replicas: number): Promise<v
 }
 
 async function play(cluster: Cluster, load: Load, trial: Trial): Promise<string> {
-  const { replicas, variable, mayLose, pauseMsMax = LIMIT_MS } = trial
+  const { replicas, variable, pauseMsMax = LIMIT_MS } = trial
   await settle(cluster, load, replicas)
   if (variable !== undefined) await cluster.rollOut(variable).then(() => settle(cluster, load, replicas))
   await haveVotes(cluster, variable?.includes('VIVARIUM_VOTERS=3') ? 3 : Math.min(replicas, 2))
@@ -51,15 +49,13 @@ async function play(cluster: Cluster, load: Load, trial: Trial): Promise<string>
 
   const pauses = [load.withoutWrite, load.withoutHolder]
   for (const each of pauses) each.longestMs = 0
-  const began = performance.now()
   await trial.fault(cluster, load)
   await load.goesOn()
   const lost = await load.takeLost()
   const [write, holder] = pauses.map(({ longestMs }) => (longestMs / 1000).toFixed(1))
   const result = `no write for ${write} s, no holder for ${holder} s, ${lost.length} writes lost`
   deepEqual(load.holders.violations(), [])
-  const isExcused = (at: number) => mayLose && at > Math.max(began, ...lost) - BACKUP_MS
-  ok(lost.every(isExcused), `acknowledged writes are missing: ${result}`)
+  equal(lost.length, 0, `acknowledged writes are missing: ${result}`)
   ok(Math.max(...pauses.map(({ longestMs }) => longestMs)) < pauseMsMax, `a pause exceeds ${pauseMsMax} ms: ${result}`)
 
   await cluster.boot()

@@ -11,8 +11,6 @@ export interface Trial {
   readonly replicas: number
   /** A rollout sets these variables, separated by spaces, before the trial. Another removes them afterwards. */
   readonly variable?: string
-  /** All voters crash, so the writes since the last backup may be lost. */
-  readonly mayLose?: true
   /** The limit of a time without a write or a holder. */
   readonly pauseMsMax?: number
   fault(cluster: Cluster, load: Load): Promise<unknown>
@@ -38,7 +36,6 @@ export const trials: Readonly<Record<string, Trial>> = {
   },
   'kill-all-after-rollout': {
     replicas: 2,
-    mayLose: true,
     pauseMsMax: PROVEN_MS,
     fault: cluster => rollOut(cluster).then(() => killAll(cluster)),
   },
@@ -49,39 +46,35 @@ export const trials: Readonly<Record<string, Trial>> = {
   'delete-all': { replicas: 2, fault: deleteAll },
   reinstall: { replicas: 2, fault: reinstall },
   'lose-node': { replicas: 2, fault: (cluster, { holder }) => cluster.powerOff([holder.node!]) },
-  'reboot-all': { replicas: 2, mayLose: true, fault: cluster => cluster.powerOff(NODES).then(() => cluster.boot()) },
+  'reboot-all': { replicas: 2, fault: cluster => cluster.powerOff(NODES).then(() => cluster.boot()) },
   'rollout-of-three': { replicas: 3, fault: rollOut },
   'store-refuses': { replicas: 3, fault: refuseStore },
   'lose-node-with-two': { replicas: 3, fault: cluster => cluster.powerOff([nodeWithTwo(cluster)]) },
   recreate: { replicas: 3, fault: recreate },
   'kill-voters': {
     replicas: 3,
-    mayLose: true,
     fault: async cluster => cluster.signal(await votersOf(cluster), 'SIGKILL'),
   },
   'wait-for-node': {
     replicas: 3,
     variable: 'VIVARIUM_VOTERS=3',
-    mayLose: true,
     fault: cluster => loseMostVotes(cluster).then(() => cluster.boot()),
   },
   'delete-node': {
     replicas: 3,
     variable: 'VIVARIUM_VOTERS=3',
-    mayLose: true,
     fault: async cluster => cluster.kubectl(`delete node ${await loseMostVotes(cluster)}`),
   },
   'lose-node-with-lease': {
     replicas: 3,
     variable: 'VIVARIUM_VOTERS=3 VIVARIUM_STORE_LEASE_MS=20000',
-    mayLose: true,
     fault: cluster => cluster.powerOff([nodeWithTwo(cluster)]),
   },
   'throw-in-one': { replicas: 1, fault: cluster => cluster.signal(cluster.pods, 'SIGUSR2') },
   'rollout-of-one': { replicas: 1, fault: rollOut },
-  'kill-one': { replicas: 1, mayLose: true, pauseMsMax: PROVEN_MS, fault: killAll },
+  'kill-one': { replicas: 1, pauseMsMax: PROVEN_MS, fault: killAll },
   'delete-one': { replicas: 1, fault: deleteAll },
-  'delete-hung-one': { replicas: 1, mayLose: true, fault: deleteHung },
+  'delete-hung-one': { replicas: 1, fault: deleteHung },
 }
 
 async function votersOf({ pods }: Cluster): Promise<Pod[]> {
