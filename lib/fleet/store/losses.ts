@@ -18,7 +18,8 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   const recoveries = recoveriesOf(list).filter(id => !known.includes(id))
   if (recoveries.length === 0 || record.end?.by !== undefined) return lossesIn(record)
   // A retired record may lack members.
-  const hasWaited = !record.retired && record.processes.every(({ process }) => waitsForStore(process))
+  const { retired, processes } = record
+  const hasWaited = !retired && processes.length > 0 && processes.every(({ process }) => waitsForStore(process))
   const loss = { kept: recoveries.map(zxidIn).reduce(earlier), epoch: list.version.epoch, at: Math.floor(wall) }
   const all: LossyRestore[] = [...lossesIn(record), hasWaited ? { ...loss, hasWaited } : loss]
   const merged = all.splice(0, Math.max(1, all.length - LOSSES_MAX + 1))

@@ -83,6 +83,8 @@ describe('a call of a recipe', () => {
   it('K5: DoubleBarrier.enter ends at its abort while it leaves a round that has begun without it', async () => {
     for (const name of ['member', 'ready']) await other.create(`/r/${name}`, undefined, { parents: true })
     await zk.sync()
+    // The barrier writes through a view of its own.
+    Object.assign(internalsOf(zk), { withoutStoreWait: () => zk })
     await abortWhen(deletes(), new DoubleBarrier(zk, '/r', { members: 3 }).enter({ signal }))
     expect(await contentOf(other, '/r')).to.have.members(['member', 'ready'])
   })
