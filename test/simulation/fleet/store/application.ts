@@ -128,15 +128,17 @@ export class Application {
     const zk = this.#clients.get(machine)
     const [path, sentAt] = [`/write-${++this.#names}`, this.#fleet.time.now()]
     if (zk === undefined) return false
+    const { workload, hasDisks, durable = true } = this.#fleet.setting
     try {
       // The random stories take these writes as progress, also while the store is down.
-      await (this.#fleet.setting.workload ? withoutStoreWait(zk) : zk).create(path)
+      await (workload ? withoutStoreWait(zk) : zk).create(path)
     } catch (error) {
       this.#failed(error)
       return false
     }
     this.#fleet.writes.acknowledge(path)
-    this.#unconfirmed.get(zk)!.push(path)
+    if (durable && !workload && !hasDisks) this.#fleet.writes.confirm([path])
+    else this.#unconfirmed.get(zk)!.push(path)
     this.lastWrite.set(machine, Math.max(sentAt, this.lastWrite.get(machine) ?? 0))
     return true
   }

@@ -78,7 +78,7 @@ const lateAnswers: Story[] = [
   },
   {
     name: 'A4: an unused claim is closed, and its late answer has no effect after the other voter has gone on',
-    setting,
+    setting: { ...setting, durable: false },
     async play(fleet) {
       const both = await fleet.begin(2)
       const [leader, follower] = [fleet.leader, fleet.followers[0]!]
