@@ -27,6 +27,8 @@ export function reportDurability(peer: Reporter, unstored: UnstoredWrites | unde
     const losses = recoveriesOf(appliedList).map(id => ({ kept: zxidIn(id), epoch: zxidIn(id).epoch + 1 }))
     return { keptIn: hasDisks ? 'disks' : 'memory', epoch: zxid.epoch, losses: losses.reverse() }
   }
+  if (unstored.isLeaderWithoutStore && !hasDisks)
+    return { keptIn: 'memory', epoch: zxid.epoch, losses: store.writes.losses }
   unstored.want(earlier(wanted, zxid))
   return {
     keptIn: hasDisks ? 'disks' : 'store',
