@@ -4,6 +4,7 @@
  * needs in one transaction, so two contenders never deadlock on each other's permits.
  */
 import { map, type Observable, type ObservedValueOf } from 'rxjs'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
@@ -71,7 +72,8 @@ export class Semaphore {
     this.#zk = zk
     const acl = aclOption('Semaphore', options)
     this.#queue = { path: joinPath(path, 'locks'), label: LOCK, labels: [LOCK, KAZOO_LOCK], acl }
-    this.#permits = new Permits(zk, path, this.#total, acl)
+    // The number of permits is in a container, which the next caller makes again after a crash.
+    this.#permits = new Permits(withoutStoreWait(zk), path, this.#total, acl)
     this.#fastPath = new FastPath(internalsOf(zk))
   }
 
