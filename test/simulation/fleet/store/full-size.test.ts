@@ -19,7 +19,8 @@ describe('simulated fleets with a store, at full size', function () {
       expect(chosen).to.not.deep.equal([])
       for (const story of chosen) {
         let row: string | undefined
-        for (const seed of SEEDS) row ??= (await storeRun(story, seed, mutant)).violation?.row
+        const setting = { ...story.setting, ...(mutant.needsUnstoredWrites && { durable: false }) }
+        for (const seed of SEEDS) row ??= (await storeRun({ ...story, setting }, seed, mutant)).violation?.row
         expect(row, story.name).to.match(/^(A\d+|S16|C23)$/)
       }
     })

@@ -1,6 +1,7 @@
 /** A member whose fleet has gone on without it gets a new peer under the same client of `start()`. */
 import { expect } from 'chai'
 import type { Observable } from 'rxjs'
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
 import { Bus } from '../../../../lib/recipes/bus/bus.js'
 import { Lock, Topic, type TopicRecord } from '../../../../lib/recipes/index.js'
 import type { Instance } from './instance.js'
@@ -60,8 +61,8 @@ describe('a member of start() that is left out', function () {
     ]
     await fleet.pass(BACKUP_MS)
     fleet.failStore(storeFaults.refusing)
-    await zk.set('/value', 'lost')
-    await topic.publish('lost')
+    await withoutStoreWait(zk).set('/value', 'lost')
+    await new Topic(withoutStoreWait(zk), '/topic').publish('lost')
     await fleet.pass(100)
     leaveOut(only)
     fleet.heal()
@@ -83,7 +84,7 @@ describe('a member of start() that is left out', function () {
     const messages = collect(topic.messages$())
     await fleet.pass(BACKUP_MS)
     fleet.failStore(storeFaults.refusing, first)
-    await topic.publish('lost')
+    await new Topic(withoutStoreWait(first.zk!), '/topic').publish('lost')
     await fleet.pass(100)
     leaveOut(first)
     const [second] = fleet.add(1) as [Instance]

@@ -1,5 +1,6 @@
 /** A script beside the service has its session at the service's peer, and its leases outlive that process. */
 import { expect } from 'chai'
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
 import { openClient } from '../../../../lib/client/client.js'
 import { clientAccess } from '../../../../lib/host/peer.js'
 import { type Story, storeRun } from './store-run.js'
@@ -41,7 +42,7 @@ const stories: Story[] = [
   {
     name: 'A10: waits for a store that is down only with an ephemeral znode, and gets its answers in order',
     async play(fleet) {
-      const { script } = await beginWithScript(fleet)
+      const script = withoutStoreWait((await beginWithScript(fleet)).script)
       fleet.failStore(storeFaults.refusing)
       await script.create('/plain', DATA)
       const answered: number[] = []

@@ -1,5 +1,6 @@
 /** A member of `start()` whose machine loses the address that it has chosen. */
 import { expect } from 'chai'
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
 import { probe } from '../../../../../lib/monitoring/health-handler.js'
 import type { Instance } from '../instance.js'
 import { storeRun } from '../store-run.js'
@@ -113,9 +114,14 @@ describe('a member of start() that has lost its address', function () {
     await fleet.pass(3000)
     const winner = both.find(({ machine }) => machine.host!.core.status.list.members.some(each => each.standby))!
     const { host } = winner.machine
-    fleet.store.faults.add((call, usual) =>
-      winner.zk!.peer === undefined ? storeFaults.refusing(call, usual) : undefined,
-    )
+    fleet.store.faults.add((call, usual) => {
+      if (winner.zk!.peer === undefined) return storeFaults.refusing(call, usual)
+      // So each upload lacks a later write. The end of the session may overtake the last one.
+      withoutStoreWait(winner.zk!)
+        .set('/busy', 1, { upsert: true })
+        .catch(() => undefined)
+      return undefined
+    })
     renumber(fleet, both)
     await fleet.pass(20_000)
     expect([winner.zk!.peer, host!.lifecycle.state]).to.deep.equal([undefined, 'running'])

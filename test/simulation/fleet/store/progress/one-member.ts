@@ -55,7 +55,9 @@ export const oneMemberStories: readonly ProgressStory[] = [
   {
     name: 'A32: a follower without the store stops no write, lock, backup or start',
     isLong: true,
-    mutants: [{ file: 'lib/fleet/store/stored-writes.ts', from: 'answer.stored && ', to: 'false && ' }],
+    mutants: [
+      { file: 'lib/host/clients/unstored-writes.ts', from: 'this.#advance(zxidFromBigint(BigInt(stored)))', to: '' },
+    ],
     async play(fleet) {
       const instances = await beginIdle(fleet, 3)
       fleet.failStore(refusing, fleet.followers[0])

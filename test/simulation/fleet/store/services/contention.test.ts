@@ -7,10 +7,13 @@ import { StoreClient } from './store-client.js'
 
 const story: Story = {
   name: 'L19: clients of the store get their turns beside the leader, also while the store is down',
+  setting: { durable: false },
   async play(fleet) {
     await fleet.begin(3)
     await fleet.settle('L19')
-    const workers = ['one', 'two'].map(name => new StoreClient(fleet, name).open<number>({ codec: json }))
+    const workers = ['one', 'two'].map(name =>
+      new StoreClient(fleet, name).open<number>({ codec: json, durable: false }),
+    )
     const clients = [fleet.leader.zk!.withCodec<number>(json), ...(await Promise.all(workers))]
     await clients[0]!.create('/sold', 0)
     await fleet.pass(100)

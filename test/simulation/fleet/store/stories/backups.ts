@@ -92,6 +92,7 @@ const damage: Story[] = [
   },
   {
     name: 'A11: an empty start after a crash and a deleted backup is marked as a loss of stored writes',
+    setting: { durable: false },
     async play(fleet) {
       await beginIdle(fleet)
       fleet.leader.kill()

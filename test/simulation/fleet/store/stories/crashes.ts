@@ -19,7 +19,7 @@ async function memberWithoutCopy(fleet: StoredFleet) {
 export const crashes: Story[] = [
   ...[1, 2, 3].map<Story>(size => ({
     name: `A6: after a crash of all ${size}, new instances restore the backup, and log the loss`,
-    setting: { proof: size === 2 ? 'kubelet' : 'locks' },
+    setting: { proof: size === 2 ? 'kubelet' : 'locks', durable: size !== 1 },
     async play(fleet) {
       await fleet.begin(size)
       for (const round of [2, 3]) {
@@ -120,6 +120,7 @@ export const crashes: Story[] = [
   })),
   {
     name: 'A6: a standby does not recover beside a voter that waits for the answer to its claim',
+    setting: { durable: false },
     async play(fleet) {
       await fleet.begin(2)
       const [leader, follower] = [fleet.leader, fleet.followers[0]!]

@@ -55,7 +55,7 @@ export const znodeHistory: Story[] = [
       await fleet.begin(1)
       fleet.application.isIdle = true
       const { machine } = fleet.leader
-      const zk = await machine.client<Uint8Array>({})
+      const zk = await machine.client<Uint8Array>({ durable: false })
       for (const bytes of [100_000, 100_000, 100]) await zk.set('/config', fleet.random.bytes(bytes), { upsert: true })
       await fleet.pass(4 * BACKUP_MS)
       const { write } = machine.host!.store!.readings().calls!
