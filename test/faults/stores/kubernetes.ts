@@ -16,6 +16,7 @@ import { root } from '../../support/built.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
 import { CREATING, LOST, statesFrom } from '../../support/stores/container-statuses.js'
+import { expectNoLoss } from '../../support/stores/killed-writers.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
 import { eventually } from '../../support/until.js'
 import { API_PORT, CERTIFICATE, ControlPlane } from '../fleet/kubernetes/control-plane.js'
@@ -94,6 +95,18 @@ describe('the store at kubernetes://', () => {
     await createPod({ folder: ACCOUNT_FOLDER })
     Object.assign(process.env, IN_POD, { KUBECONFIG: '' })
     await expectRestart('kubernetes://restart', true)
+  })
+
+  it('loses no acknowledged write when all instances are killed', async () => {
+    mkdirSync(ACCOUNT_FOLDER, { recursive: true })
+    let former: string | undefined
+    const nextPod = async (): Promise<void> => {
+      const status = { phase: 'Failed', containerStatuses: [{ name: 'app', image: 'shop', state: exitedNow() }] }
+      if (former !== undefined) await api.send('PATCH', `${NAMESPACE}/pods/${former}/status`, { status })
+      former = (await createPod({ folder: ACCOUNT_FOLDER })).name
+    }
+    const env = { ...IN_POD, KUBECONFIG: '', VIVARIUM_STORE: 'kubernetes://killed', VIVARIUM_PEER_PORT: '0' }
+    await expectNoLoss(env, [1, 3, 1], nextPod)
   })
 
   it('serves a client that may only get the ConfigMap of the record', async () => {

@@ -12,6 +12,7 @@ import { storeChecks } from '../../../lib/testing/compliance/index.js'
 import { expectMove, expectSeed } from '../../components/store/moved-store.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
+import { expectNoLoss } from '../../support/stores/killed-writers.js'
 import { type Minio, startMinio } from '../../support/stores/minio.js'
 import { expectRestart } from './restart.js'
 
@@ -38,6 +39,11 @@ describe('the store at s3://', () => {
   runChecks('complies:', storeChecks({ create }))
 
   it("keeps a tree over a restart, from the peer's own thread", () => expectRestart(newUrl(), true))
+
+  it('loses no acknowledged write when all instances are killed', async function () {
+    this.timeout(300_000)
+    await expectNoLoss({ VIVARIUM_STORE: newUrl(), VIVARIUM_STORE_LEASE_MS: '3000', VIVARIUM_PEER_PORT: '0' })
+  })
 
   it('takes over a running fleet from a directory', () => expectMove(newUrl()))
 

@@ -45,7 +45,7 @@ async function addPeer(): Promise<void> {
 await addPeer()
 // The fleets begin at once, which may stall a small machine.
 const zk = await peers[0]!.client({ sessionTimeoutMs: 40_000 })
-for (let n = 0; n < SMALL_ZNODES; n++) await zk.create(`/small-${n}`, randomBytes(SMALL_BYTES))
+await Promise.all(Array.from({ length: SMALL_ZNODES }, (_, n) => zk.create(`/small-${n}`, randomBytes(SMALL_BYTES))))
 for (let bytes = SMALL_ZNODES * SMALL_BYTES; bytes < load.megabytes * 1e6; bytes += LARGE_BYTES)
   await zk.create(`/large-${bytes}`, randomBytes(LARGE_BYTES))
 while (peers.length < load.instances) await addPeer()
