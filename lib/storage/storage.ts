@@ -48,6 +48,11 @@ export interface Recovered {
    * synced with the leader. See beginRepair.
    */
   readonly damage?: { readonly reason: string } | undefined
+  /**
+   * The files are a copy, so they may lack what this peer has acknowledged since. It counts in quorums after it has
+   * synced, or with all other voters. That ends with `endRepair`, or when a later current epoch is saved.
+   */
+  readonly isCopy?: boolean | undefined
   /** Old log that was found unreadable while opening. `history` describes what is left. */
   readonly lostHistory?: LostHistory | undefined
   /**

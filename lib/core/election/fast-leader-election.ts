@@ -48,6 +48,8 @@ interface ElectionDependencies {
   readonly peers: ElectionPeers
   readonly options: ProtocolOptions
   readonly repairing?: boolean
+  /** While it is repairing, it announces its own log to the other copies (copied-voter.ts). */
+  readonly isCopy?: boolean
   readonly voterState?: VoterState
   /** The former voter sets that this peer knows (quorum/list-change.ts). */
   readonly lists?: () => FormerVoterSets | undefined
@@ -114,9 +116,10 @@ export class FastLeaderElection {
 
   notification(): Notification {
     const role = this.#deps.repairing ? 'repairing' : 'looking'
-    const lists = this.#vote.voterSets ? undefined : this.#deps.lists?.()
+    const vote = this.#deps.isCopy ? this.#ownVote : this.#vote
+    const lists = vote.voterSets ? undefined : this.#deps.lists?.()
     const { own } = this.#voterState
-    const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...own } as const
+    const announced = { kind: 'notification', role, ...vote, round: this.#round, ...own } as const
     return lists === undefined ? announced : { ...announced, lists }
   }
 

@@ -18,6 +18,7 @@ import { DataDirectory, takeLock } from './directory/data-directory.js'
 import { directoryIdOf, lockIdOf } from './directory/directory-owner.js'
 import { restoreOwner } from './directory/file-owner.js'
 import { readIdentity } from './directory/identity.js'
+import { isFileCopy, markAsOriginal } from './directory/inode-file.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
 import {
@@ -154,6 +155,9 @@ export class ComponentOpener {
       const { log, scanned } = await LogStore.open(directory.log, mark, tree.checkpoint, this.#options.now)
       const image = await tree.load()
       const znodeHistory = await this.#openHistory(location, identity, tree, warnings)
+      const isCopy = await isFileCopy(location, identity.incarnation)
+      // On a full disk the former file stays, which is right too.
+      if (!isCopy) await markAsOriginal(location, identity.incarnation).catch(() => {})
       restoreOwner(location)
       mark.advance({ epochs })
       const { suffix, history, lost: lostHistory } = scanned
@@ -162,6 +166,7 @@ export class ComponentOpener {
         ...{ epochs, image, suffix, history, committed: mark.value.committed },
         lockId: await lockIdOf(location),
         ...(damaged === undefined ? {} : { damage: { reason: withoutAdvice(damaged.reason) } }),
+        ...(isCopy && { isCopy }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
       }

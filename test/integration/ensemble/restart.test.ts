@@ -1,5 +1,5 @@
 /** D11: a member on disk remembers over a restart how far its log is committed. */
-import { cp, rm } from 'node:fs/promises'
+import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { connect, Peer, type PeerOptions, text } from '../../../lib/index.js'
@@ -78,6 +78,8 @@ describe('a member that restarts', function () {
     await closeAll()
     await rm(place(2), { recursive: true })
     await cp(place('older'), place(2), { recursive: true })
+    // Like the snapshot of a volume, it then passes for the original.
+    await rm(join(place(2), 'inode'))
     await serving(2, 3)
     for (let round = 0; round < 2; round++) {
       const last = await start(1)
@@ -86,6 +88,35 @@ describe('a member that restarts', function () {
       expect(last.view.children('/orders')).to.have.length(100)
       await last.close()
     }
+  })
+
+  it('E7: forms no quorum without an acknowledged write, if it starts from an older copy of its files', async () => {
+    await serving(1, 2, 3)
+    await closeAll()
+    await cp(place(2), place('older'), { recursive: true })
+    await write(await serving(1, 2), 100)
+    await closeAll()
+    await rm(place(2), { recursive: true })
+    await cp(place('older'), place(2), { recursive: true })
+    const [copy, stale] = await Promise.all([start(2), start(3)])
+    await until('they have met', () => stale.health().causes.some(({ code }) => code === 'voter-damaged'))
+    expect(copy.health().causes[0]!.message).to.match(/copy of files.*delete the file "inode"/)
+    await Promise.all([serving(1), copy.serving(), stale.serving()])
+    expect(copy.view.children('/orders')).to.have.length(100)
+    await closeAll()
+    await serving(2, 3)
+  })
+
+  it('E7: serves from copies of all directories, and then needs only a quorum', async () => {
+    await write(await serving(1, 2, 3), 100)
+    await closeAll()
+    for (const id of [1, 2, 3]) {
+      await rename(place(id), place(`old-${id}`))
+      await cp(place(`old-${id}`), place(id), { recursive: true })
+    }
+    for (const peer of await serving(1, 2, 3)) expect(peer.view.children('/orders')).to.have.length(100)
+    await closeAll()
+    await serving(1, 2)
   })
 
   it('needs a leader to apply its log if its storage keeps no commit point', async () => {

@@ -73,10 +73,18 @@ export class MissingFiles {
     if (stats === undefined) return gone(file)
     const first = this.#open.get(path.dirname(file))
     if (first?.file !== file) return void this.#open.set(path.dirname(file), { file, stats })
-    // Some network file systems renumber their inodes, and some report the last change as the time of birth.
-    const isReplaced = stats.ino !== first.stats.ino && stats.birthtimeNs !== first.stats.birthtimeNs
+    const isReplaced = isOtherFile(first.stats, stats)
     return isReplaced ? { file, isReplaced } : undefined
   }
+}
+
+/**
+ * A snapshot keeps inode and time of birth, and has another device. Some network file systems renumber their inodes,
+ * and some report the last change as the time of birth. So both must differ, unless there is no time of birth.
+ */
+function isOtherFile(first: BigIntStats, now: BigIntStats): boolean {
+  const hasSameBirth = now.birthtimeNs !== 0n && now.birthtimeNs === first.birthtimeNs
+  return now.dev !== first.dev || (now.ino !== first.ino && !hasSameBirth)
 }
 
 /** Undefined if the folder is gone. Without a free file descriptor, only `stat` can tell that. */

@@ -22,8 +22,13 @@ const WINDOWS_PATH_MAX = 259 - '/history/MANIFEST-000000'.length
 export const FIRST_START = 'first-start'
 /** Exists while `recover` replaces the contents (replacement.ts). */
 export const RECOVERING = 'recovering'
-/** The files of metadata-files.ts. They may exist before the first start. */
-export const METADATA_FILES: readonly string[] = noteNames.flatMap(name => [`${name}.note`, `${name}.note.new`])
+/** See inode-file.ts. */
+export const INODE = 'inode'
+/** That file and those of metadata-files.ts. They may exist before the first start. */
+export const METADATA_FILES: readonly string[] = [INODE, ...noteNames.map(name => `${name}.note`)].flatMap(file => [
+  file,
+  `${file}.new`,
+])
 
 /** What version control, desktops, file systems and storage servers put into an empty directory. */
 const LEFT_BY_TOOLS = [

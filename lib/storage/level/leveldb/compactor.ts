@@ -5,7 +5,7 @@
  * - A compaction writes before it deletes, and a full disk stops LevelDB. So a slice begins only if it has space.
  * docs/internals/format.md "Compaction". Source: LevelDB db/db_impl.cc, db/version_set.cc.
  */
-import { statfs } from 'node:fs/promises'
+import { volumeOf } from '../directory/volume-size.js'
 import { type Database, writeBatch } from './database.js'
 import { allKeys, type KeyRange, unusedKeyAfter } from './keys.js'
 
@@ -93,9 +93,9 @@ export class Compactor {
 
   /** The free bytes that would remain during the compaction of a slice, by an estimate. Negative if it does not fit. */
   async spareBytes({ liveBytes = 0, lt }: Partial<SizedRange>): Promise<number> {
-    const volume = await statfs(this.#database.location).catch(() => undefined)
+    const volume = await volumeOf(this.#database.location).catch(() => undefined)
     // The host reports a volume that cannot be measured. Some file systems give no sizes.
-    if (volume === undefined || volume.blocks === 0) return Number.POSITIVE_INFINITY
+    if (volume === undefined || volume.bytes === 0) return Number.POSITIVE_INFINITY
     const levels = levelsOf(this.#database)
     const bytesOf = (tables: readonly Table[]) => sum(tables.map(({ bytes }) => bytes))
     // A table of level 0 can span all keys, so levels 0 and 1 may be rewritten whole.
@@ -104,7 +104,7 @@ export class Compactor {
     const following = levels.map(tables => bytesOf(tables.filter(({ lastKey }) => lt && lastKey.compare(lt) > 0)))
     const spanned = following.filter(bytes => bytes <= MERGED_BYTES_MAX)
     const rewritten = Math.max(upper, ...spanned, Math.min(liveBytes, MERGED_BYTES_MAX))
-    return volume.bavail * volume.bsize - BUFFER_BYTES - rewritten
+    return volume.freeBytes - BUFFER_BYTES - rewritten
   }
 
   /** Resolves with the bytes that remain in the range, or with undefined if it ends early. */

@@ -1,36 +1,10 @@
 /** A member whose volume is put back to a snapshot, and the events that must not be taken for that. */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { Piloted } from './piloted.js'
-import { type Story, storeRun } from './store/store-run.js'
-
-/** Resolves with the function that puts the snapshot back. The machine must be down for both. */
-async function snapshotOf(machine: VirtualPeer, target = machine): Promise<() => Promise<void>> {
-  const { disk } = machine
-  const { identity, epochs, suffix } = await disk.open()
-  const [checkpoint, notes, chunks] = [await disk.store.readSnapshot(), [...disk.notes], [] as Uint8Array[]]
-  for await (const chunk of checkpoint.chunks) chunks.push(chunk)
-  await checkpoint.close()
-  await disk.store.close()
-  return async () => {
-    const { disk } = target
-    disk.wipe()
-    disk.location({ alive: true } as VirtualProcess, false).storage(identity.peer, identity.incarnation)
-    await disk.open()
-    if (checkpoint.zxid.epoch > 0) {
-      const installer = await disk.store.installSnapshot(checkpoint)
-      for (const chunk of chunks) await installer.write(chunk)
-      await installer.finish()
-    }
-    if (suffix.length > 0) await disk.store.append([...suffix])
-    await disk.store.saveEpochs(epochs)
-    await disk.store.close()
-    for (const [name, text] of notes) disk.notes.set(name, text)
-  }
-}
+import type { PeerOptions } from '../../../../lib/index.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { Piloted } from '../piloted.js'
+import { snapshotOf } from './snapshot-of.js'
+import { type Story, storeRun } from '../store/store-run.js'
 
 class Grown extends Piloted {
   constructor(options: Partial<PeerOptions> = {}) {

@@ -1,0 +1,101 @@
+/** E7: voters that start from copies of their files, in any order, lose no acknowledged write. */
+import { expect } from 'chai'
+import { CopiedVoter } from '../../../../lib/core/election/copied-voter.js'
+import type { Vote } from '../../../../lib/core/election/vote.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.js'
+import { Machines } from '../../join/machines.js'
+import { replaceMethod } from '../../mutants/mutant.js'
+import { Piloted, range } from '../piloted.js'
+import { snapshotOf } from './snapshot-of.js'
+
+/** Does what the file `inode` does for a data directory. */
+function markAsCopy(disk: VirtualDisk): void {
+  const { open, endRepair } = Object.getPrototypeOf(disk) as VirtualDisk
+  let epoch: number | undefined
+  disk.open = async () => {
+    const recovered = await open.call(disk)
+    epoch ??= recovered.epochs.current
+    return { ...recovered, isCopy: recovered.epochs.current === epoch }
+  }
+  disk.endRepair = () => {
+    epoch = -1
+    endRepair.call(disk)
+  }
+}
+
+/** Resolves with the machines that serve without the acknowledged write. */
+async function play(seed: number, list: 'fixed' | 'logged'): Promise<number[]> {
+  const random = new SeededRandom(seed, 'copies')
+  const all = range(1, seed % 2 === 0 ? 3 : 5)
+  const voters = all.length as 3 | 5
+  const fleet =
+    list === 'fixed'
+      ? new Machines(voters, () => ({}), seed)
+      : new Piloted(voters, () => ({ bootstrap: { expect: voters }, autopilot: undefined }), seed)
+  const shuffled = () =>
+    all
+      .map(id => [random.below(1000), id] as const)
+      .sort(([a], [b]) => a - b)
+      .map(([, id]) => id)
+  const serves = (id: number) => fleet.machine(id).process !== undefined && fleet.machine(id).host?.core.status.serving
+  const serve = (ids: readonly number[]) => {
+    fleet.start(...ids)
+    return fleet.until(`${ids} serve`, () => ids.every(id => serves(id) && fleet.machine(id).opened))
+  }
+  await serve(all)
+  await fleet.pass(1000)
+  fleet.crash(...all)
+  const older = await Promise.all(all.map(id => snapshotOf(fleet.machine(id))))
+  const [keeper, ...others] = shuffled().slice(0, (voters + 1) / 2) as [number, ...number[]]
+  await serve([keeper, ...others])
+  await fleet.settled((await fleet.settled(fleet.machine(keeper).client({}))).create('/paid'))
+  fleet.crash(keeper, ...others)
+
+  // Only `keeper` still has the write. It may be a copy too.
+  for (const id of all) {
+    if (others.includes(id)) await older[id - 1]!()
+    if (others.includes(id) || random.withProbability(0.5)) markAsCopy(fleet.machine(id).disk)
+  }
+  const lacking = () => all.filter(id => serves(id) && !fleet.machine(id).host!.core.replica.tree.get('/paid' as never))
+  for (const id of [...shuffled(), ...shuffled()]) {
+    if (fleet.machine(id).process !== undefined) fleet.crash(id)
+    fleet.start(id)
+    await fleet.time.run(
+      fleet.time.now() + random.below(random.withProbability(0.5) ? 20 : 3000),
+      () => lacking().length > 0,
+    )
+    if (lacking().length > 0) return lacking()
+  }
+  await serve(all)
+  await fleet.pass(1000)
+  // Each counts again.
+  fleet.crash(...all)
+  await serve(shuffled().slice(0, (voters + 1) / 2))
+  return lacking()
+}
+
+describe('E7: voters that start from copies of their files', function () {
+  this.timeout(240_000)
+  const seeds = range(1, Number(process.env.SEEDS ?? 6))
+
+  for (const list of ['fixed', 'logged'] as const)
+    it(`elect a leader that has every acknowledged write, with a ${list} member list`, async () => {
+      for (const seed of seeds) expect(await play(seed, list), `seed ${seed}`).to.eql([])
+    })
+
+  it('lose a write if a copy counts without the other voters @mutant', async () => {
+    const undo = replaceMethod(CopiedVoter.prototype, 'review', () => {
+      return function (this: CopiedVoter, own: Vote) {
+        this.floor = own
+        return false
+      }
+    })
+    try {
+      for (const seed of seeds) if ((await play(seed, 'fixed')).length > 0) return
+      expect.fail('no write was lost')
+    } finally {
+      undo()
+    }
+  })
+})
