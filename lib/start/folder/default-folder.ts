@@ -17,6 +17,11 @@ export const STORE = 'store'
 /** Each says where a command finds its fleet, or that its service does not use the folder. */
 const OF_OTHER_FLEETS = ['VIVARIUM_SERVER', 'VIVARIUM_SECRET', 'VIVARIUM_SECRET_FILE'] as const
 
+/** An absolute path. The spread hides it from `next build`, which would copy the secret into its output. */
+export function inFolder(...names: string[]): string {
+  return resolve(...[FOLDER, ...names])
+}
+
 /** The variables of a member, or of a command, that uses the folder. */
 export function folderVariables(variables: Variables) {
   return {
@@ -25,7 +30,7 @@ export function folderVariables(variables: Variables) {
       /[;,'`${}]/g,
       each => `%${each.charCodeAt(0).toString(16)}`,
     ),
-    VIVARIUM_SECRET_FILE: resolve(FOLDER, SECRET),
+    VIVARIUM_SECRET_FILE: inFolder(SECRET),
   }
 }
 
@@ -40,5 +45,5 @@ export function withDefaultFolder(env: Environment): Environment {
 export function storeOf(variables: Variables): string {
   const ensemble = variables.text('VIVARIUM_ENSEMBLE') ?? 'vivarium'
   const digest = createHash('sha256').update(ensemble).digest('hex').slice(0, 16)
-  return resolve(FOLDER, ensemble === 'vivarium' ? STORE : `${STORE}-${digest}`)
+  return inFolder(ensemble === 'vivarium' ? STORE : `${STORE}-${digest}`)
 }

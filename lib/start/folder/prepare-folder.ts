@@ -2,13 +2,13 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { link, mkdir } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
 import { removeFile, syncDirectory, writeDurably } from '../../storage/level/directory/durable-file.js'
 import { FileProcesses, PROCESSES } from '../../store/file/file-processes.js'
 import { namesIn } from '../files.js'
 import type { Variables } from '../variables.js'
-import { FOLDER, SECRET, STORE, storeOf } from './default-folder.js'
+import { FOLDER, inFolder, SECRET, STORE, storeOf } from './default-folder.js'
 
 const ELSEWHERE =
   'Set VIVARIUM_DATA_DIR to a directory that this user can write, or VIVARIUM_DATA_DIR=:memory: to keep no data'
@@ -18,7 +18,7 @@ const ELSEWHERE =
  * @throws BAD_OPTIONS if it cannot be written, or has lost its secret
  */
 export async function prepareFolder(variables: Variables): Promise<void> {
-  const folder = resolve(FOLDER)
+  const folder = inFolder()
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 })
     accessSync(folder, constants.R_OK | constants.W_OK)

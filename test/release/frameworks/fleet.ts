@@ -2,9 +2,11 @@
  * Three instances of an example, set up by environment variables alone, while one after another is killed or frozen.
  * The tests are the steps of one scenario, so a failure ends it.
  */
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { freePorts } from '../../support/free-ports.js'
+import { OF_READER } from '../../support/running-program.js'
 import { run, write } from '../bundlers/project.js'
 import { endAtFailure, eventually, Instance } from './instance.js'
 import { installExample } from './projects.js'
@@ -25,7 +27,9 @@ export function describeFleet(name: string, trial: Trial): void {
     before(async () => {
       const project = await installExample(example, versions)
       prepare?.(project)
-      await run(project, ['npm', 'run', 'build', '--if-present'], env)
+      write(project, { '.vivarium/secret': 'of the developer', '.vivarium/store/record': 'of the developer' })
+      await run(project, ['npm', 'run', 'build', '--if-present'], { ...env, ...OF_READER })
+      expect(existsSync(join(project, '.next/standalone/.vivarium')), 'the build has copied .vivarium').to.equal(false)
       write(project, { secret: 'the secret of these three instances\n' })
       const ports = await freePorts(6)
       const peerPorts = ports.splice(3)

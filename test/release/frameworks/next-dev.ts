@@ -1,10 +1,11 @@
-/** `next dev` with the example: a hot reload keeps the one peer, its data directory and its job. */
+/** `next dev` with the example: a hot reload keeps the one peer, its data and its job. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { freePorts } from '../../support/free-ports.js'
+import { OF_READER } from '../../support/running-program.js'
 import { write } from '../bundlers/project.js'
 import { endAtFailure, eventually, Instance } from './instance.js'
 import { installExample } from './projects.js'
@@ -24,8 +25,8 @@ export function describeNextDev(): void {
       await once(registry.listen(registryPort, '127.0.0.1'), 'listening')
       dev = new Instance(project, ['node_modules/next/dist/bin/next', 'dev', '--hostname', '127.0.0.1'], port!, {
         ...nextOffline.env,
+        ...OF_READER,
         npm_config_registry: `http://127.0.0.1:${registryPort}`,
-        VIVARIUM_DATA_DIR: join(project, 'data'),
       })
     })
     afterEach(endAtFailure(() => [dev!]))

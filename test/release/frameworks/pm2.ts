@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
+import { OF_READER } from '../../support/running-program.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
 import { until } from '../../support/until.js'
 import { install } from './projects.js'
@@ -65,7 +66,7 @@ class Shop {
 
   async pm2(command: string): Promise<string> {
     const quiet = { PM2_DISCRETE_MODE: 'true', PM2_DISABLE_VERSION_CHECK: 'true', PM2_NO_INTERACTION: 'true' }
-    const env = { ...process.env, ...quiet, PM2_HOME: join(this.#folder, 'pm2') }
+    const env = { ...process.env, ...OF_READER, ...quiet, PM2_HOME: join(this.#folder, 'pm2') }
     const program = join(this.#project, 'node_modules/.bin/pm2')
     return (await promisify(execFile)(program, command.split(' '), { cwd: this.#folder, env })).stdout
   }
