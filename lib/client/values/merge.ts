@@ -113,7 +113,7 @@ export class Merge {
     }
     for (const key of keysOf(stored) ?? [])
       if (partOf(before, key) === undefined && partOf(made, key) === undefined) setPart(form, key, partOf(stored, key))
-    this.#checkCopies(copies, this.#removed.slice(removedBefore))
+    this.#checkCopies(copies, this.#removed.slice(removedBefore), true)
     return form
   }
 
@@ -126,7 +126,8 @@ export class Merge {
     const { formers, left } = this.#match(items, made)
     const copies: Copy[] = []
     const form = made.map((item, at) => this.#child(made, at, formers[at], item, copies, items[at]))
-    this.#checkCopies(copies, left)
+    const keepsIds = made.every((item, at) => !hasOtherId(items[at]?.before, item))
+    this.#checkCopies(copies, left, keepsIds)
     for (const each of left) this.#removed.push(each)
     if (former !== undefined && made.length === items.length && !this.touched.has(made)) return former.stored
     this.#touch(made, 'length')
@@ -180,21 +181,27 @@ export class Merge {
     return { formers, left: [...left] }
   }
 
-  /** Refuses a copy with the content of a sibling, as after renumbering. It may be either of the two. */
-  #checkCopies(copies: readonly Copy[], removed: readonly Former[]): void {
+  /**
+   * Refuses a copy with the content of a sibling, as after renumbering. It may be either of the two.
+   *
+   * @param keepsPlaces each id or key is where it was, so it may be only a position
+   */
+  #checkCopies(copies: readonly Copy[], removed: readonly Former[], keepsPlaces: boolean): void {
     const suspects = copies.filter(({ made, former }) => former !== undefined || idOf(made) !== undefined)
     const formers = [...copies.flatMap(({ former }) => former ?? []), ...removed]
     if (suspects.length === 0 || (formers.length < 2 && copies[0]!.former) || !formers.some(each => this.#hides(each)))
       return
     const byContent = groupBy(formers, ({ before }) => textOf(before, 'id'))
+    const areSameSiblings = removed.length === 0 && copies.every(({ former }) => former)
+    const gone = new Set(removed)
     const mixed = suspects.filter(({ made, former }) => {
       const alike = byContent.get(textOf(made, 'id'))?.[0]
       if (alike === undefined || (former && textOf(former.before, 'id') === textOf(made, 'id'))) return false
       if (idOf(made) !== undefined && idOf(made) === idOf(alike.before)) return false
+      if (!keepsPlaces && !areSameSiblings && (former !== undefined || !gone.has(alike))) return false
       return this.#hides(alike) || (former !== undefined && this.#hides(former))
     })
     // If no sibling has come or gone, only a new order of all can explain it.
-    const areSameSiblings = removed.length === 0 && copies.every(({ former }) => former)
     if (mixed.length >= (areSameSiblings ? copies.length : 1)) throw this.#refusal()
   }
 

@@ -1,7 +1,7 @@
 /** Settings, mirrors and flags of a new instance whose join or restore is slow. */
-import { ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
+import { sharedMap } from '../../../lib/index.js'
 import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
 import { Readiness } from '../../../lib/monitoring/readiness.js'
 import { StartedFirstLoad } from '../../../lib/start/first-load.js'
@@ -83,22 +83,21 @@ describe('C28: a new instance of start()', function () {
       by,
     )
 
-  story('goes on 8 s after its start, and is unready until all values are valid', 'is always ready', async scene => {
+  story('throws after a timeout, and is unready until all values are valid', 'is always ready', async scene => {
     const { fleet, instance, zk } = scene
-    const [flags, events] = [new VivariumProvider(zk, '/flags'), [] as string[]]
-    for (const event of [ProviderEvents.Stale, ProviderEvents.Ready])
-      flags.events.addHandler(event, () => events.push(event))
-    await flags.initialize()
-    const config = await settings(zk, '/invalid', { defaults })
-    const mirror = await zk.mirror('/valid')
-    expect(scene.sinceStartMs()).to.be.within(8000, 8100)
-    expect([config.value, mirror.state, await isOn(flags)]).to.deep.equal([defaults, 'loading', false])
-    expect(missing(zk)).to.match(/for \/flags, \/invalid, \/valid$/)
+    const flags = new VivariumProvider(zk, '/flags')
+    const flag = flags.initialize().then(() => isOn(flags))
+    const revoked = sharedMap(zk, '/flags').then(map => map.has('new'))
+    const config = await settings(zk, '/invalid', { defaults, timeout: 20_000 })
+    const mirror = await zk.mirror('/valid', { timeout: 100 })
+    expect(scene.sinceStartMs()).to.be.within(20_000, 21_000)
+    for (const read of [() => config.value, () => mirror.get()]) expect(read).to.throw('CONNECTION_LOSS')
+    expect(missing(zk)).to.include('/flags').and.include('/invalid').and.include('/valid')
     fleet.hasWarned('C28', /\/invalid is not loaded/)
 
     fleet.heal()
     await fleet.takeWrites('C28', [instance])
-    expect([await isOn(flags), ...events]).to.deep.equal([true, ProviderEvents.Stale, ProviderEvents.Ready])
+    expect([await flag, await revoked, mirror.get()]).to.deep.equal([true, true, { poolSize: 50 }])
     expect(missing(zk)).to.match(/for \/invalid$/)
     const verdicts = () => [zk.health().ok, zk.peer!.health().ok, new Readiness().of(zk.health(), {}).ok]
     expect(verdicts()).to.deep.equal([false, false, false])

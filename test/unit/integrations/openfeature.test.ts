@@ -286,14 +286,15 @@ describe('VivariumProvider', () => {
     expect([await isOn('a'), features.providerStatus]).to.deep.equal([false, 'READY'])
   })
 
-  it('emits Error and keeps its flags when its client has ended by an expiry', async () => {
+  it('emits Error, and fails each evaluation, when its client has ended by an expiry', async () => {
     provider = new VivariumProvider(await ensemble.client(1), '/flags')
     await open({ a: ON })
     ensemble.partition([[1], [2, 3]])
     await ensemble.advance(60_000)
     ensemble.heal()
     await ensemble.until(() => features.providerStatus === 'ERROR')
-    expect(await isOn('a')).to.equal(true)
+    const { errorCode, errorMessage } = await features.getBooleanDetails('a', false)
+    expect([errorCode, errorMessage?.includes('onExpiry')]).to.deep.equal(['GENERAL', true])
   })
 
   it('starts from the replica of a member that restarts without a quorum, and says that it is stale', async () => {

@@ -1,5 +1,5 @@
 /** An instance of `start()` that may not read its settings or flags, on virtual time. */
-import { MultiProvider, OpenFeature, ProviderStatus } from '@openfeature/server-sdk'
+import { OpenFeature, ProviderStatus } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
 import { type Client, digestOf, json, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
@@ -33,27 +33,30 @@ describe('C28: an instance from which an ACL hides a path', () => {
   const start = (wait?: boolean) => startIn(ensemble, wait)
   const aclWarnings = () => warnings.filter(line => line.includes('an ACL hides'))
 
-  it('goes on after 8 s, unready and with stale flags, until it may read them', async () => {
-    const began = ensemble.clock.now()
+  it('waits without a limit, and is unready from 8 s on, until it may read them', async () => {
     const zk = await start()
     const features = OpenFeature.getClient('shop')
-    await OpenFeature.setProviderAndWait('shop', new VivariumProvider(zk, '/flags'))
-    expect([features.providerStatus, zk.health().ok]).to.deep.equal([ProviderStatus.STALE, false])
-    const config = await settings(zk, '/config', { defaults })
-    expect(ensemble.clock.now() - began).to.be.within(7990, 8100)
-    expect(zk.health().causes[0]!.message).to.include('/flags, /config')
-    expect(zk.health().causes[0]!.next).to.include('An ACL hides /flags')
+    const flags = OpenFeature.setProviderAndWait('shop', new VivariumProvider(zk, '/flags'))
+    await ensemble.advance(10)
+    const config = settings(zk, '/config', { defaults })
+    await ensemble.advance(7900)
+    expect(zk.health().ok).to.equal(true)
+    await ensemble.advance(60_000)
+    expect([features.providerStatus, zk.health().ok]).to.deep.equal([ProviderStatus.NOT_READY, false])
+    expect(zk.health().causes[0]!.message).to.include('/flags').and.include('/config')
+    expect(zk.health().causes[0]!.next).to.include('An ACL hides /')
     expect(aclWarnings()).to.have.length(2)
     for (const path of ['/config', '/flags']) await owner.setAcl(path, OPEN_ACL_UNSAFE)
-    await ensemble.advance(10)
-    expect([config.value.dryRun, zk.health().ok, features.providerStatus]).to.deep.equal([true, true, 'READY'])
+    await ensemble.run(flags)
+    expect([(await config).value.dryRun, zk.health().ok, features.providerStatus]).to.deep.equal([true, true, 'READY'])
   })
 
-  it('has stale flags also inside another provider', async () => {
-    const provider = new VivariumProvider(await start(), '/flags')
-    await OpenFeature.setProviderAndWait(new MultiProvider([{ provider }]))
-    await ensemble.advance(10)
-    expect(OpenFeature.getClient().providerStatus).to.equal(ProviderStatus.STALE)
+  it('goes on after a timeout, with reads that throw', async () => {
+    const zk = await start()
+    const config = await settings(zk, '/config', { defaults, timeout: 100 })
+    const mirror = await zk.mirror('/config', { timeout: 100 })
+    for (const read of [() => config.value, () => mirror.has('a'), () => mirror.size, () => [...mirror]])
+      expect(read).to.throw('NO_AUTH')
   })
 
   it('never gets the defaults with wait: true', async () => {

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { op } from '../../../../lib/client/calls/transaction.js'
+import { refused } from '../../../support/refusal.js'
 import { type World, world } from '../world.js'
 
 async function worldWithMultiRead(): Promise<World> {
@@ -14,31 +15,35 @@ function withOptions<R>(method: (path: string) => R, self: object, options: unkn
 }
 
 describe('options that a call does not have', () => {
-  it('get one warning for each call, and the call goes on', async () => {
-    const { zk, channel } = await worldWithMultiRead()
+  it('are refused, with the option that may be meant', async () => {
+    const { zk } = await worldWithMultiRead()
     await zk.create('/a', 'x')
     const options = { fresh: true, signal: undefined }
-    for (const method of [zk.data$, zk.data$, zk.exists$, zk.children$, zk.subtree$])
-      withOptions<unknown>(method, zk, options)
-    await zk.multiRead([withOptions(op.get, op, options), withOptions(op.getChildren, op, options)])
-    await zk.transact(async view => {
-      for (const method of [view.get, view.exists, view.getChildren]) await withOptions<unknown>(method, view, options)
-      view.set('/a', 'y', { version: 0, ...options })
-      view.delete('/a', { version: 1, ...options })
-    })
-    Reflect.apply(zk.memberList$, zk, [options])
-    await Reflect.apply(zk.close, zk, [options])
-    const calls = [
-      ...['data$', 'exists$', 'children$', 'subtree$', 'op.get', 'op.getChildren'],
-      ...['view.get', 'view.exists', 'view.getChildren', 'view.set', 'view.delete', 'memberList$', 'close'],
-    ]
+    const calls: Record<string, () => unknown> = {
+      data$: () => withOptions(zk.data$, zk, options),
+      exists$: () => withOptions(zk.exists$, zk, options),
+      children$: () => withOptions(zk.children$, zk, options),
+      subtree$: () => withOptions(zk.subtree$, zk, options),
+      memberList$: () => Reflect.apply(zk.memberList$, zk, [options]),
+      'op.get': () => zk.multiRead([withOptions(op.get, op, options)]),
+      'op.getChildren': () => zk.multiRead([withOptions(op.getChildren, op, options)]),
+      'view.get': () => zk.transact(view => withOptions(view.get, view, options)),
+      'view.exists': () => zk.transact(view => withOptions(view.exists, view, options)),
+      'view.getChildren': () => zk.transact(view => withOptions(view.getChildren, view, options)),
+      'view.set': () => zk.transact(view => view.set('/a', 'y', { version: 0, ...options })),
+      'view.delete': () => zk.transact(view => view.delete('/a', { version: 0, ...options })),
+      close: () => Reflect.apply(zk.close, zk, [options]),
+    }
     const advice = (call: string): string => {
       if (call === 'close') return 'It has signal, timeout'
       return ['view.set', 'view.delete'].includes(call) ? 'It has version' : 'Did you mean fresh of Client.get?'
     }
-    expect(channel.warnings).to.deep.equal(
-      calls.map(call => `${call} does not have these options, and ignores them. ${advice(call)}: fresh`),
-    )
+    for (const [name, call] of Object.entries(calls)) {
+      const { reason } = await refused(call, 'BAD_ARGUMENTS')
+      expect(reason).to.equal(`${name} does not have the options fresh. ${advice(name)}`)
+    }
+    expect((await zk.get('/a')).value).to.equal('x')
+    await zk.close()
   })
 
   it('do not include the index that `map` passes', async () => {

@@ -145,6 +145,15 @@ describe('the write of an update', () => {
       expect((await w.zk.update('/n', change, { upsert })).value).to.equal('11')
     })
 
+  it('is left out if the value is the same, and the function runs again if that was outdated', async () => {
+    let runs = 0
+    const { value, stat } = await w.zk.update('/n', value => {
+      if (runs++ === 0) w.ensemble.set('/n', '5')
+      return value
+    })
+    expect([value, stat.version, (await w.zk.get('/n')).stat.version]).to.deep.equal(['5', 1, 1])
+  })
+
   it('is one request after the read', async () => {
     w.channel.sent.length = 0
     await w.zk.update('/n', plusOne)
@@ -199,82 +208,31 @@ describe('an update whose function returns nothing', () => {
   afterEach(() => closeWorld(w))
 
   for (const [name, codec] of Object.entries<Codec<unknown>>({
+    'no schema': json,
     zod: withSchema(json, zodConfig),
     valibot: withSchema(json, v.object({ hosts: v.array(v.string()) })),
     arktype: withSchema(json, type({ hosts: 'string[]' })),
-    'a schema that throws at undefined': withSchema(
-      json,
-      z.preprocess(value => ({ hosts: (value as Config).hosts }), zodConfig),
-    ),
+    'a schema that accepts undefined': withSchema(json, zodConfig.optional()),
   }))
-    it(`is refused after a change of its argument, with ${name}`, async () => {
-      await refused(at(codec).update(inPlace), 'INVALID_DATA', 'not-applied')
-      await refused(
-        at(codec).update(async config => inPlace(config)),
-        'INVALID_DATA',
-        'not-applied',
-      )
+    it(`is refused, as is the result of push, with ${name}`, async () => {
+      const push = (config: Config | undefined) => config!.hosts.push('b') as never
+      for (const change of [inPlace, async (config?: Config) => inPlace(config), () => undefined, push]) {
+        const { message } = await refused(at(codec).update(change), 'BAD_ARGUMENTS', 'not-applied')
+        expect(message).to.match(/use set.*use transact/)
+      }
       expect(await stored()).to.equal(STORED)
     })
 
-  for (const [name, codec] of Object.entries<Codec<unknown>>({
-    'no schema': json,
-    'a schema that accepts undefined': withSchema(json, zodConfig.optional()),
-  }))
-    it(`clears the value and warns once after a change of its argument, with ${name}`, async () => {
-      for (let n = 0; n < 2; n++) {
-        await w.zk.set('/config', STORED)
-        await at(codec).update(inPlace)
-        expect(await stored()).to.equal(undefined)
-      }
-      expect(w.channel.warnings).to.have.length(1)
-      expect(w.channel.warnings[0]).to.include('/config')
-    })
-
-  const takingTheValue: Record<string, (config?: Config) => Config | undefined | Promise<undefined>> = {
-    'an argument': config => {
-      if (config!.hosts.includes('a')) return
-      return { hosts: ['a'] }
-    },
-    'an argument with a default': (config = { hosts: [] }) => (config.hosts.includes('a') ? undefined : config),
-    'a list of arguments': async (...given) => void given,
-    'an argument after bind': ((_: unknown, config?: Config) => void config).bind(undefined, 1),
-  }
-  for (const [name, change] of Object.entries(takingTheValue))
-    it(`clears the value and warns once if it takes ${name} and returns early`, async () => {
-      for (let n = 0; n < 2; n++) {
-        await w.zk.set('/config', STORED)
-        await at(json).update(change)
-        expect(await stored()).to.equal(undefined)
-      }
-      expect(w.channel.warnings).to.have.length(1)
-    })
-
-  it('does not warn if there was no value, or if the function has no parameter', async () => {
-    const methods = { clear(): undefined {} }
-    for (const change of [methods.clear, methods.clear.bind(methods), async () => undefined]) {
-      await w.zk.set('/config', STORED)
-      await at(json).update(change)
-    }
-    await at(json).update(config => config)
-    expect(w.channel.warnings).to.deep.equal([])
+  it('leaves a znode without data as it is', async () => {
+    await w.zk.set('/config', undefined)
+    expect((await at(json).update(config => config)).stat.version).to.equal(1)
   })
 
-  it('clears the value on purpose without a warning', async () => {
-    let reads = 0
-    const withDefault = zodConfig.extend({ read: z.number().default(() => reads++) })
-    for (const codec of [json, withSchema(json, zodConfig), withSchema(json, withDefault)]) {
-      await w.zk.set('/config', STORED)
-      await at(codec).update(() => undefined)
-      expect(await stored()).to.equal(undefined)
-    }
-    expect(w.channel.warnings).to.deep.equal([])
-  })
-
-  it('warns if it takes an argument and leaves it the same, where the schema refuses undefined', async () => {
-    await at(withSchema(json, zodConfig)).update(config => void config!.hosts.sort())
-    expect(await stored()).to.equal(undefined)
-    expect(w.channel.warnings).to.have.length(1)
+  it('may still replace an object by a number, or by null', async () => {
+    await at(json).update(config => config!.hosts.length as never)
+    expect(await stored()).to.equal('1')
+    await at(json).update(() => null as never)
+    expect(await stored()).to.equal('null')
   })
 })
 
@@ -344,7 +302,7 @@ describe('the tickets of an update', () => {
       createsTicket(request) && ++asked === 1 ? errorResponse('CONNECTION_LOSS') : undefined
     await w.zk.update('/n', value => {
       if (++runs < 3) w.ensemble.set('/n', '0')
-      return value
+      return plusOne(value)
     })
     expect([runs, asked]).to.deep.equal([3, 2])
   })
@@ -433,7 +391,7 @@ describe('the tickets of an update', () => {
     let runs = 0
     await zk.update('/n', value => {
       if (++runs < 4) w.ensemble.set('/n', '0')
-      return value
+      return plusOne(value)
     })
     expect(channel.kinds).not.to.include('create')
     await zk.close()

@@ -40,6 +40,14 @@ describe('mirror', () => {
     expect(missing.values).to.deep.equal([undefined])
   })
 
+  it("reads invalid data as no value with onInvalid: 'ignore', and otherwise emits nothing for them", async () => {
+    w.ensemble.create('/config/half', '{')
+    const lenient = await w.zk.mirror('/config', { codec: json, onInvalid: 'ignore' })
+    const streams = [lenient, await open()].map(each => record(each.value$('half')))
+    expect([lenient.get('half'), ...streams.map(({ values }) => values)]).to.deep.equal([undefined, [undefined], []])
+    await refused(w.zk.mirror('/config', { onInvalid: true as never }), 'BAD_ARGUMENTS')
+  })
+
   it('has snapshots whose size leaves out the root', async () => {
     const [config, missing] = [await open(), await w.zk.mirror('/missing')]
     const before = config.snapshot()
@@ -64,7 +72,8 @@ describe('mirror', () => {
     const a = record(limits.value$('a'))
     w.ensemble.set('/limits/a', '{ "half')
     await settled()
-    expect([limits.get('a'), limits.get('b')]).to.deep.equal([1, undefined])
+    expect([limits.get('a'), limits.has('b')]).to.deep.equal([1, true])
+    for (const map of [limits, limits.snapshot()]) expect(() => map.get('b')).to.throw('INVALID_DATA')
     expect(limits.znode('a')?.invalid?.code).to.equal('CODEC_ERROR')
     w.ensemble.set('/limits/a', '2')
     await settled()

@@ -113,7 +113,7 @@ describe('a shared value', () => {
 
   it('keeps its last valid value, refuses an update of invalid data, and is repaired by set', async () => {
     await world.zk.create('/n', 'many')
-    const count = await sharedValue(world.zk, '/n', { schema: z.number(), initial: 3 })
+    const count = await sharedValue(world.zk, '/n', { schema: z.number(), initial: 3, onInvalid: 'ignore' })
     const invalid = record(count.invalid$)
     expect([count.value, await resultOf(count.update(n => n + 1))]).to.deep.equal([3, 'INVALID_DATA'])
     await count.set(5)
@@ -123,9 +123,9 @@ describe('a shared value', () => {
     expect(invalid.values.map(all => [...all.keys()])).to.deep.equal([[''], [], ['']])
   })
 
-  it('throws on demand for data that it has never been able to read, as a map does', async () => {
+  it('throws for data that it has never been able to read, as a map does', async () => {
     await world.zk.create('/m/n', 'many', { parents: true })
-    const options = { schema: z.number(), onInvalid: 'throw' } as const
+    const options = { schema: z.number() }
     const [count, map] = [await sharedValue(world.zk, '/m/n', options), await sharedMap(world.zk, '/m', options)]
     const seen = record(count.value$)
     for (const read of [() => count.value, () => map.get('n'), () => map.has('n')])
@@ -133,7 +133,7 @@ describe('a shared value', () => {
     expect([map.has('other'), map.size]).to.deep.equal([false, 0])
     await Promise.all([count.set(5), map.set('n', 5)])
     await world.zk.set('/m/n', 'many')
-    expect([count.value, map.get('n'), seen.values]).to.deep.equal([5, 5, [undefined, 5]])
+    expect([count.value, map.get('n'), seen.values]).to.deep.equal([5, 5, [5]])
     expect(inspect([count, map])).to.match(/value: 5.*'n' => 5/s)
     await map.delete('n')
     expect([count.value, map.has('n')]).to.deep.equal([undefined, false])
@@ -319,6 +319,35 @@ describe('a shared map', () => {
       for (const factor of [3, 5]) void own.update('a', n => n! * factor)
     })
     expect(map.toJSON()).to.deep.equal({ a: 30 })
+  })
+
+  for (const [name, read] of Object.entries<(map: ReadonlyMap<string, number>) => number | undefined>({
+    get: map => map.get('a'),
+    'a loop': map => [...map.values()][0],
+  }))
+    for (const first of [undefined, 1])
+      it(`C18: runs a transaction again that has read ${first} by ${name} outside its view`, async () => {
+        const map = await open()
+        if (first) await map.set('a', first)
+        let runs = 0
+        await world.zk.transact(async view => {
+          const count = read(map) ?? 0
+          if (runs++ === 0) await map.set('a', 10)
+          map.in(view).set('a', count + 1)
+        })
+        expect([map.get('a'), runs]).to.deep.equal([11, 2])
+      })
+
+  it('runs a transaction once that has not read the map since it began', async () => {
+    const [map, other] = [await open(), await sharedMap(world.zk, '/other')]
+    let runs = 0
+    map.get('a')
+    await world.zk.transact(async view => {
+      other.get('a')
+      if (runs++ === 0) await map.set('a', 10)
+      map.in(view).set('a', 1)
+    })
+    expect([map.get('a'), runs]).to.deep.equal([1, 1])
   })
 
   it('writes nothing of a transaction whose function has not awaited a failure', async () => {

@@ -88,13 +88,13 @@ describe('a shared map whose entries expire', () => {
   })
 
   it('neither revives a value for invalid data, nor deletes them by its time', async () => {
-    const map = await open({ ttl: HOUR, expiresAt: time => time })
+    const map = await open({ ttl: HOUR, expiresAt: time => time, onInvalid: 'ignore' })
     await map.set('a', now() + 1000)
     await world.zk.set('/m/a', 'of a newer schema')
     expect(map.has('a')).to.equal(true)
     await advance(MINUTE)
     expect([map.has('a'), await stored()]).to.deep.equal([false, ['a']])
-    const brief = await open({ ttl: 1000 })
+    const brief = await open({ ttl: 1000, onInvalid: 'ignore' })
     await brief.set('b', 1)
     await advance(1000)
     await world.zk.set('/m/b', 'invalid')
@@ -123,6 +123,8 @@ describe('a shared map whose entries expire', () => {
 
   it('C31: keeps an entry that is renewed while its delete is in flight, and deletes the others', async () => {
     const zk = await withoutLogin()
+    // The sweeper takes its client from there.
+    Object.assign(internalsOf(zk), { withoutStoreWait: () => zk })
     const map = await open({ expiresAt: time => time }, zk)
     await Promise.all(['a', 'b', 'c'].map(key => map.set(key, now())))
     const transact = zk.transact.bind(zk)
@@ -175,16 +177,25 @@ describe('a shared map whose entries expire', () => {
     expect(await stored()).to.have.length(0)
   })
 
-  it('keeps an entry without a valid time, and warns once', async () => {
+  it('refuses an entry without a valid time, and throws for that of another writer', async () => {
     const [seconds, fail] = [() => now() / 1000, () => JSON.parse('{')]
     const mistakes = [seconds, () => new Date(seconds()), () => Number.NaN, () => '2020', fail, async () => fail()]
-    const maps = await Promise.all(mistakes.map(expiresAt => open({ expiresAt } as never)))
-    await Promise.all([maps[0]!.set('a', 1), maps[0]!.set('b', 1)])
+    await world.zk.create('/m/old', 1, { parents: true })
+    for (const expiresAt of mistakes) {
+      await using map = await open({ expiresAt } as never)
+      const calls = [map.set('a', 1), map.update('a', () => 1), world.zk.transact(view => map.in(view).set('a', 1))]
+      expect(await Promise.all(calls.map(resultOf))).to.deep.equal(calls.map(() => 'BAD_ARGUMENTS'))
+      expect(() => map.has('old')).to.throw(/INVALID_DATA.*multiply seconds/)
+      await advance(MINUTE)
+    }
+    expect(await stored()).to.deep.equal(['old'])
+  })
+
+  it('takes 0 for never', async () => {
+    const map = await open({ expiresAt: time => time })
+    await map.set('a', 0)
     await advance(MINUTE)
-    expect([maps.map(({ size }) => size), world.warnings.length]).to.deep.equal([
-      mistakes.map(() => 2),
-      mistakes.length,
-    ])
+    expect(map.has('a')).to.equal(true)
   })
 
   it('ends an entry with the date that deletes a cookie, and not with the number 0', async () => {
@@ -209,9 +220,8 @@ describe('a shared map whose entries expire', () => {
     const bad = [...[0, -1, Number.NaN, '5', null].map(ttl => ({ ttl })), { expiresAt: 5 }, { onInvalid: true }]
     for (const options of bad) expect(await resultOf(open(options as never))).to.equal('BAD_ARGUMENTS')
     const [map, ttl] = [await open({}), { ttl: 5 } as never]
-    for (const call of [() => map.set('a', 1, ttl), () => sharedValue(world.zk, '/n', ttl)])
+    const transact = () => world.zk.transact(view => Reflect.apply(map.in(view).set, undefined, ['a', 1, ttl]))
+    for (const call of [() => map.set('a', 1, ttl), transact, () => sharedValue(world.zk, '/n', ttl)])
       expect((await rejectionOf(call())).message).to.match(/BAD_ARGUMENTS.*sharedMap\(zk, path, { ttl }\)/)
-    await world.zk.transact(view => Reflect.apply(map.in(view).set, undefined, ['a', 1, ttl]))
-    expect(world.warnings.join()).to.include('ttl of sharedMap')
   })
 })

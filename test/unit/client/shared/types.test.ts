@@ -55,7 +55,7 @@ describe('the types of shared values and maps', () => {
     for (const shows of [a, b, c]) {
       await shows.set('late', { free: 9, port: '80' })
       await shows.update('late', show => ({ ...show!, free: 8 }))
-      expect(await world.stored(`${shows.path}/late`)).to.deep.equal({ free: 8, port: '80' })
+      expect(await world.stored(`${shows.path}/late`)).to.deep.equal({ free: 8, port: '80', hall: 'east' })
     }
     const isShow = exactly<Show | undefined>()
     for (const show of [isShow(a.get('late')), isShow(b.get('late')), isShow(c.get('late'))])

@@ -40,10 +40,14 @@ describe('decoding in streams', () => {
     }
   })
 
-  it('warns of another value of onInvalid, and keeps the default', async () => {
-    w.ensemble.set('/a', '{')
-    await refused(firstValueFrom(w.zk.withCodec(json).data$('/a', { onInvalid: 'skip' as never })), 'CODEC_ERROR')
-    expect(w.channel.warnings).to.deep.equal(["data$ ignores this value of onInvalid. It has only 'report': skip"])
+  it('refuses another value of onInvalid', async () => {
+    await refused(() => w.zk.data$('/a', { onInvalid: 'skip' as never }), 'BAD_ARGUMENTS')
+  })
+
+  it('freezes the values of subtree$, which later states share', async () => {
+    w.ensemble.set('/a', '{"hosts":["a"]}')
+    const { znodes } = await firstValueFrom(w.zk.withCodec(json).subtree$('/a'))
+    expect(() => znodes.get('/a')!.value.hosts.push('b')).to.throw(TypeError)
   })
 
   it('changes$ over watches decodes only the znodes that have changed', async () => {

@@ -30,7 +30,7 @@ export const CALLS: Record<string, Call> = {
 export interface Trial {
   /** A refusal leaves the znode as it is. */
   readonly outcome: 'right' | 'refused' | 'wrong'
-  /** It makes a value for a converted field, or a copy of an item without an `id`. */
+  /** It makes a value for a converted field, a copy of an item without an `id`, or an item like another. */
   readonly mayBeRefused: boolean
   readonly report: () => string
 }
@@ -62,13 +62,25 @@ export async function trialsOf(library: Library, seed: number, onlyChecks: boole
         isDeepStrictEqual(parse(schema, written), asRead(shape, STYLES.mutation(parse(schema, stored), edit.steps)))
       const isRefused = /^(INVALID_DATA|CODEC_ERROR)/.test(error ?? '') && isDeepStrictEqual(written, stored)
       const outcome = isRefused ? 'refused' : error === undefined && schemas.every(isRight) ? 'right' : 'wrong'
+      const edited = STYLES.mutation(parse(schemas[0], stored), edit.steps)
       const steps = edit.steps.map(({ path, name }) => `${path.join('.')}: ${name}`)
       const facts = { seed, call, style, outcome, shape, stored, steps, written, error }
       trials.push({
         outcome,
-        mayBeRefused: edit.needsInput || edit.lacksId,
+        mayBeRefused: edit.needsInput || edit.lacksId || hasTwin(parse(schemas[0], stored), edited),
         report: () => inspect(facts, { depth: null, breakLength: 120 }),
       })
     }
   return trials
+}
+
+/** Whether a list has a new or changed item with the former content of a sibling, as after renumbering. */
+function hasTwin(before: Value, after: Value): boolean {
+  if (typeof before !== 'object' || typeof after !== 'object' || !before || !after) return false
+  if (!Array.isArray(after)) return Object.keys(after).some(key => hasTwin(before[key], after[key]))
+  return after.some(item => {
+    const own = before.find((each: Value) => each.id === item.id)
+    const isLike = (each: Value) => isDeepStrictEqual({ ...each, id: 0 }, { ...item, id: 0 })
+    return hasTwin(own, item) || (!(own && isLike(own)) && before.some(isLike))
+  })
 }
