@@ -1,9 +1,13 @@
 /** Creates what a write finds missing: the znode of an upsert, and the ancestors of a create. Neither is atomic. */
+import { hasCode } from '../../model/errors.js'
+import type { CreateRequest } from '../../model/messages/request.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
+import { createInGroup } from './grouped-creates.js'
 import type { Requests } from './requests.js'
 import type { Created, CreateStepOptions } from './transaction.js'
 
@@ -18,18 +22,42 @@ export function upserts(call: string, path: string, { upsert, parents }: UpsertC
   return upsert === true
 }
 
-/** The create of an upsert. Resolves with undefined if the znode exists. */
-export function createMissing(
+/**
+ * The create of an upsert or of an ancestor. Resolves with undefined if the znode exists.
+ * @param scope of a call that waits for the store at its end
+ */
+export async function createMissing(
   requests: Requests,
   path: string,
   data: Uint8Array | null,
   parents: boolean | undefined,
   scope: CallScope,
+  acl?: Acl,
 ): Promise<Stat | undefined> {
-  const created = parents
-    ? createWithParents(requests, path, data, {}, scope, firstStat)
-    : requests.create(path, data, {}, scope, firstStat)
-  return except('NODE_EXISTS', created)
+  const step = requests.createStep(path, data, { acl }) as CreateRequest
+  let result = await createInGroup(requests, path, step, scope)
+  let refusal: unknown
+  if (result === 'no-parent' && parents && step.path !== '/') {
+    // The missing parent may be that of another call. So a refusal counts only if this znode then lacks its own.
+    await createParent(requests, path, acl, scope).catch(error => (refusal = error))
+    result = await createInGroup(requests, path, step, scope)
+  }
+  if (result === 'exists') return undefined
+  if (typeof result === 'object') return result.ctime === 0 ? withTimes(requests, path, result, scope) : result
+  const created =
+    parents && refusal === undefined
+      ? createWithParents(requests, path, data, { acl }, scope, firstStat)
+      : requests.create(path, data, { acl }, scope, firstStat)
+  return except('NODE_EXISTS', created).catch(error => {
+    throw hasCode(error, 'NO_NODE') ? (refusal ?? error) : error
+  })
+}
+
+/** Up to Apache ZooKeeper 3.8.2, a multi does not answer with the time of its creates. */
+async function withTimes(requests: Requests, path: string, created: Stat, scope: CallScope): Promise<Stat> {
+  // The write has succeeded, so a failed read must not fail the call.
+  const stat = await requests.exists(path, scope).catch(() => undefined)
+  return stat?.mzxid === created.mzxid ? stat : created
 }
 
 /** Creates a znode and every missing ancestor. The ancestors are persistent, without data, and have the same ACL. */
@@ -44,10 +72,13 @@ export async function createWithParents<R>(
   for (;;) {
     const created = await except('NO_NODE', requests.create(path, data, options, scope, read))
     if (created !== undefined) return created
-    // Go bottom-up: the client may lack the CREATE permission on ancestors that already exist.
-    const parent = parentOf(requests.chroot.toServer(path))
-    await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope, finalPath))
+    await createParent(requests, path, options.acl, scope)
   }
+}
+
+/** It goes bottom-up, because the client may lack the CREATE permission on ancestors that already exist. */
+function createParent(requests: Requests, path: string, acl: Acl | undefined, scope: CallScope): Promise<unknown> {
+  return createMissing(requests.whole, parentOf(requests.chroot.toServer(path)), null, true, scope, acl)
 }
 
 export const finalPath = (created: Created): string => created.path
