@@ -180,7 +180,7 @@ function generalHint(code: ErrorCode, { connection, isShell, hadSession }: Error
         : undefined
     case 'CONNECTION_LOSS':
       return connection.server === DEFAULT_SERVER && !hadSession
-        ? '--server, VIVARIUM_SERVER or VIVARIUM_CONNECT names other servers. ' + 'vivarium dev starts an ensemble here'
+        ? '--server, VIVARIUM_SERVER or VIVARIUM_CONNECT names other servers. vivarium dev starts an ensemble here'
         : undefined
     default:
       return undefined

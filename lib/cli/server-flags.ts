@@ -102,7 +102,7 @@ export async function chooseConnection(
   if (hasStore && !hasSecret)
     refuse('VIVARIUM_STORE needs its secret: VIVARIUM_SECRET or --secret-file. Or name a client port with --server')
   if (defaultServer !== undefined && !hasStore) {
-    refuseOtherPort(defaultServer, variables)
+    refuseUnlikely(defaultServer, variables)
     return { server: defaultServer, options }
   }
   if (!hasStore) refuse(`this command needs --server or VIVARIUM_CONNECT, like ${DEFAULT_SERVER}, or VIVARIUM_STORE`)
@@ -111,14 +111,25 @@ export async function chooseConnection(
   return localOrStore({ server: defaultServer, options }, variables, signal)
 }
 
-/** A member with these variables does not listen at the default server, so that belongs to another ensemble. */
-function refuseOtherPort(defaultServer: string, variables: Variables): void {
+/** Each describes a service that has no client port unless another variable gives it one. */
+const OF_SERVICE = ['VIVARIUM_JOIN', 'VIVARIUM_DATA_DIR', 'VIVARIUM_SECRET', 'VIVARIUM_SECRET_FILE'] as const
+const OF_TARGET: readonly unknown[] = ['VIVARIUM_SERVER', 'VIVARIUM_CONNECT', 'VIVARIUM_STORE']
+
+/** Refuses the default server if the variables mean another one. It may belong to any ensemble. */
+function refuseUnlikely(defaultServer: string, variables: Variables): void {
+  const misspelt = variables.unknown.find(({ meant }) => OF_TARGET.includes(meant))
+  if (misspelt !== undefined)
+    refuse(`${misspelt.name} has no effect. Write ${misspelt.meant}, or name the server with --server`)
   const port = variables.text('VIVARIUM_CLIENT_PORT')
   if (port !== undefined && !defaultServer.endsWith(`:${port}`))
     refuse(`VIVARIUM_CLIENT_PORT is not the port of ${defaultServer}. Name the server: --server 127.0.0.1:${port}`)
   const hasPort = port !== undefined || variables.has('VIVARIUM_SASL') || variables.has('VIVARIUM_SASL_FILE')
-  if (!hasPort && variables.has('VIVARIUM_JOIN'))
-    refuse('the fleet of VIVARIUM_JOIN has no store. Name the client port of a member with --server')
+  const ofService = OF_SERVICE.find(name => variables.has(name))
+  if (!hasPort && ofService !== undefined)
+    refuse(
+      `${ofService} is set, but no variable names a store or a client port. ` +
+        `Set VIVARIUM_STORE, or name the server, as in --server ${defaultServer}`,
+    )
 }
 
 /** The store of the service with these variables, whether it is a member or a client. */

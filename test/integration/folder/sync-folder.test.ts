@@ -426,8 +426,8 @@ describe('a folder that follows a subtree', () => {
     await zk.set('/config/a.json', 1)
     await written('a.json', '1\n')
     await zk.delete('/config/sub', { recursive: true })
-    await until('no folder sub', () => !existsSync(join(folder, 'sub')))
-    expect(readdirSync(folder).sort().join()).to.match(/^\.env,\.vivarium-sync-[\w-]{22},a\.json$/)
+    const left = /^\.env,\.vivarium-sync-[\w-]{22},a\.json$/
+    await until('no folder sub, and no unfinished file', () => left.test(readdirSync(folder).sort().join()))
   })
 
   it('deletes and replaces only its own files, except with prune and force', async () => {
