@@ -39,6 +39,14 @@ describe('examples', function () {
     ])
   })
 
+  it('job-service makes one cover for three photos, and follows a new schedule', async () => {
+    expect(await run('job-service')).to.deep.equal([
+      'three photos, 1 item',
+      'the cover of holiday shows sunset.jpg',
+      'refreshed: the cover of holiday shows sunset.jpg',
+    ])
+  })
+
   it('cluster-workers take turns under a lock', async () => {
     expect(await run('cluster-workers')).to.deep.equal(['total: 30'])
   })

@@ -12,7 +12,7 @@ import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { isUnknown } from '../lease/scope.js'
 import { batchBytesMax, inBatches, stepBytes } from './batches.js'
 import { type FreeItem, readItems } from './queue-claim.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 
 /** How much `#choice` grows after a collision. It shrinks by 1 after a success. */
 const CHOICE_GROWS = 4

@@ -13,7 +13,7 @@ import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
 import { batchBytesMax, stepBytes } from './batches.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 import { delayOf, hashOf, type QueueLayout } from './queue-layout.js'
 
 /** The state of an item of a `Queue`. */

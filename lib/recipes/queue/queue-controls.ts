@@ -20,7 +20,7 @@ import { childrenOf, uuid } from '../lease/znodes.js'
 import { batchBytesMax, inBatches, stepBytes } from './batches.js'
 import { putBackSteps } from './dead-letters.js'
 import { type ItemState, type ItemStatus, isConflict, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 import { keyRemovalSteps, nextRunOf, readKeys } from './queue-keys.js'
 import { compareEntries, hashOf } from './queue-layout.js'
 
@@ -85,7 +85,8 @@ export async function readCounts(context: QueueContext, signal: AbortSignal): Pr
   const [entries = 0, taken = 0, letters = 0] = folders.map(folder => unlessMissing(folder)?.stat.numChildren)
   const delayEnds = unlessMissing(delays)?.children.map(endOfDelay) ?? []
   const contents = { entries, taken, dead: letters, delayed: delayEnds.length, delayEnds, oldest: 0 }
-  const { waiting, delayed, running, dead } = queueFigures(layout.root, contents, wallTime(context))
+  const now = delayEnds.length === 0 ? 0 : await wallTime(context, signal)
+  const { waiting, delayed, running, dead } = queueFigures(layout.root, contents, now)
   return { waiting, delayed, running, dead }
 }
 
@@ -98,7 +99,7 @@ export async function readStatus(
   const { item } = (await readKeys(context, [hash], signal)).get(hash)!
   if (item?.status !== 'waiting' && item?.status !== 'delayed') return item?.status
   const until = item.delay === undefined ? (nextRunOf(item.pointer)?.until ?? 0) : endOfDelay(item.delay)
-  return until > wallTime(context) ? 'delayed' : 'waiting'
+  return until > (await wallTime(context, signal)) ? 'delayed' : 'waiting'
 }
 
 export async function cancel(context: QueueContext, hash: string, signal: AbortSignal): Promise<boolean> {
@@ -246,7 +247,7 @@ async function sync({ zk, layout }: QueueContext, signal: AbortSignal): Promise<
   await answered(internalsOf(zk), signal, () => zk.sync(layout.root, { signal }))
 }
 
-/** The leader's time would cost a write, and this one only tells `delayed` from `waiting`. */
-function wallTime({ zk }: QueueContext): number {
-  return (internalsOf(zk).clock as Partial<Clock>).wall?.() ?? Date.now()
+/** The leader's time costs a write, and the local one is good enough to tell `delayed` from `waiting`. */
+async function wallTime({ zk, time }: QueueContext, signal: AbortSignal): Promise<number> {
+  return (internalsOf(zk).clock as Partial<Clock>).wall?.() ?? (await time.now(signal)).earliest
 }

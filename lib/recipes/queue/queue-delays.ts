@@ -13,7 +13,7 @@ import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { sharedRead } from '../lease/per-path.js'
 import { answered } from '../lease/scope.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 import { delayOf, lengthOf } from './queue-layout.js'
 
 /** The most delays that one pass ends. */

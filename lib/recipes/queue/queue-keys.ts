@@ -20,7 +20,7 @@ import type { TimeBounds } from '../lease/leader-time.js'
 import { answered, Retry } from '../lease/scope.js'
 import { childrenOf, uuid } from '../lease/znodes.js'
 import { type ItemState, type ReadContext, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 import {
   HASH_LENGTH,
   hashOf,

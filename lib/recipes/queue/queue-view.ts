@@ -15,7 +15,7 @@ import { InUse } from '../lease/in-use.js'
 import { answered, Retry, sleep } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
 import { createRecordFolder } from './delivery-record.js'
-import type { QueueContext } from './queue-item.js'
+import type { QueueContext } from './queue-context.js'
 import { sweepKeys } from './queue-keys.js'
 import { compareEntries, compareTakers, compareText, hashOf, type QueueLayout } from './queue-layout.js'
 

@@ -1,14 +1,18 @@
-/** Mutants of the batches and suspects of a queue. */
+/** Mutants of the batches, suspects, keys and controls of a queue. queue-keys.test.ts has more of the last two. */
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { isUnknown } from '../../../lib/recipes/lease/scope.js'
+import { PutSteps } from '../../../lib/recipes/queue/puts/put-steps.js'
+import { QueueWriter } from '../../../lib/recipes/queue/puts/queue-writer.js'
+import { Queue } from '../../../lib/recipes/queue/queue.js'
 import { QueueItem } from '../../../lib/recipes/queue/queue-item.js'
-import { QueueWriter } from '../../../lib/recipes/queue/queue-writer.js'
 import { RunningItems } from '../../../lib/recipes/queue/running-items.js'
 import { SharedFinishes } from '../../../lib/recipes/queue/shared-finishes.js'
+import { WorkerSlots } from '../../../lib/recipes/queue/worker-slots.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.js'
 
 const workers: RecipeScenarioChange = { recipes: ['queue-workers'] }
+const keys: RecipeScenarioChange = { recipes: ['queue-keys'] }
 const lostAnswers: RecipeScenarioChange = { ...workers, diskMs: 5, faultEveryMs: 30, faults: ['moveSession'] }
 
 export const queueMutants: readonly RecipeMutant[] = [
@@ -51,6 +55,39 @@ export const queueMutants: readonly RecipeMutant[] = [
               ? new ZooKeeperError('CONNECTION_LOSS', 'refused', { outcome: 'not-applied' })
               : error
           })
+        }
+      }),
+  },
+  {
+    name: 'a put on a running item leaves the pointer of its key unchanged',
+    rows: ['K21'],
+    scenario: keys,
+    apply: () =>
+      replaceMethod(PutSteps.prototype, 'toSend', toSend => {
+        return function (this: PutSteps<unknown>, number) {
+          return toSend.call(this, number).filter(({ kind, path }) => kind !== 'set' || !path.includes('/keys/'))
+        }
+      }),
+  },
+  {
+    name: 'a purge ends after its first item',
+    rows: ['K22'],
+    scenario: keys,
+    apply: () =>
+      replaceMethod(Queue.prototype, 'purge', purge => {
+        return function (this: Queue<unknown>, options) {
+          return purge.call(this, { ...options, limit: 1 })
+        }
+      }),
+  },
+  {
+    name: 'a worker keeps a slot at concurrency 0',
+    rows: ['K23'],
+    scenario: keys,
+    apply: () =>
+      replaceMethod(WorkerSlots.prototype, 'resize', resize => {
+        return function (this: WorkerSlots, limit) {
+          resize.call(this, Math.max(1, limit))
         }
       }),
   },

@@ -224,6 +224,22 @@ describe('the jobs of a Nest application', () => {
       ])
     })
 
+    it('K21, K22: runs only the last value of a key, and nothing during a pause', async () => {
+      const done: unknown[] = []
+      const queue = new Queue(await ensemble.client(1, { codec: json }), '/queues/covers')
+      await queue.pause()
+      await fleet(() => jobClass(QueueWorker('/queues/covers'), ({ value }) => done.push(value)))
+      await queue.put('purged', { key: 'b' })
+      await sleep(5000)
+      expect(await queue.purge()).to.equal(1)
+      for (const value of ['first', 'last']) await queue.put(value, { key: 'a' })
+      await sleep(5000)
+      expect([done, await queue.status('a')]).to.deep.equal([[], 'waiting'])
+      await queue.resume()
+      await sleep(2000)
+      expect([done, await queue.status('a')]).to.deep.equal([['last'], undefined])
+    })
+
     it('processes as many items at once as concurrency says', async () => {
       let begun = 0
       const worker = jobClass(QueueWorker('/queues/mails', { concurrency: 2 }), () => {

@@ -6,16 +6,16 @@
  * - If a shared write is refused, its halves are written, down to single puts. So each put gets its own error.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.
  */
-import { codecOf, internalsOf } from '../../client/session/client-internals.js'
-import { encodeValue } from '../../client/values/codec.js'
-import { type ErrorCode, hasCode } from '../../model/errors.js'
-import { currentContext, type InContext } from '../../platform/async-context.js'
-import { NEVER_ABORTS, onAbort } from '../../platform/waits.js'
-import { endIfWithoutWait, inDoubt, isUnknown } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { batchBytesMax, GroupCommit, stepBytes } from './batches.js'
+import { codecOf, internalsOf } from '../../../client/session/client-internals.js'
+import { encodeValue } from '../../../client/values/codec.js'
+import { type ErrorCode, hasCode } from '../../../model/errors.js'
+import { currentContext, type InContext } from '../../../platform/async-context.js'
+import { NEVER_ABORTS, onAbort } from '../../../platform/waits.js'
+import { endIfWithoutWait, inDoubt, isUnknown } from '../../lease/scope.js'
+import type { AnyClient } from '../../lease/znodes.js'
+import { batchBytesMax, GroupCommit, stepBytes } from '../batches.js'
+import type { QueueContext } from '../queue-context.js'
 import type { Put, PutTerms } from './put-steps.js'
-import type { QueueContext } from './queue-item.js'
 import { QueueWriter } from './queue-writer.js'
 import { WaitingPuts } from './waiting-puts.js'
 

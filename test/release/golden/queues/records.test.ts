@@ -1,9 +1,9 @@
 /** The record of a returned item, as release 0.6 writes it. */
 import { expect } from 'chai'
-import { op, text } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../support/peers/observations.js'
+import { op, text } from '../../../../lib/index.js'
+import { Queue } from '../../../../lib/recipes/index.js'
+import { openEnsemble } from '../../../../lib/testing/index.js'
+import { upTo } from '../../../support/peers/observations.js'
 
 const LEASE = '/jobs/entries/entry-100-0000000000/lease'
 const RECORD = '/jobs/returned/entry-100-0000000000'

@@ -1,0 +1,134 @@
+/** The simulation of a queue's keys, controls and concurrency, and a mutant for each of their promises. */
+import { expect } from 'chai'
+import { importMutant } from '../store-rules/source-mutant.js'
+import * as entry from './recipe-run.js'
+
+const ENTRY = 'test/simulation/recipes/recipe-run.ts'
+const SEEDS_MAX = 40
+const scenario = { recipes: ['queue-keys'] }
+
+/** The violation that it must cause, and its change in a file of `lib/recipes/queue/`. */
+type Mutant = readonly [name: string, found: RegExp, file: string, from: string, to: string]
+
+const mutants: readonly Mutant[] = [
+  [
+    'a put adds a second item',
+    /two items/,
+    'queue-keys',
+    'return [...removal, op.delete(pointer),',
+    'return [op.delete(pointer),',
+  ],
+  ['a put on a running item adds one', /two items|K1/, 'queue-keys', '!item.lease?.endsWith(KEYED_LEASE)', 'true'],
+  [
+    'a taker finishes any version',
+    /has never run/,
+    'queue-keys',
+    'op.delete(path, { version: pointer.stat.version })',
+    'op.delete(path)',
+  ],
+  [
+    'a waiting item keeps its value',
+    /never been in the queue/,
+    'queue-keys',
+    '[...removal, op.create(entry, data, { acl }),',
+    '[',
+  ],
+  [
+    'a waiting item keeps its priority',
+    /priority of an older/,
+    'queue-keys',
+    '&& priority === priorityOf(item.id)',
+    '',
+  ],
+  ['a waiting item gets no delay', /ms early/, 'queue-keys', "'waiting' && delay === 0 &&", "'waiting' &&"],
+  ['the next run gets no delay', /ms early/, 'queue-keys', 'until <= now.earliest', 'true'],
+  [
+    'the taker after a crash keeps the count',
+    /of an older value|ms early/,
+    'queue-claim',
+    '|| nextRunOf(pointer) !== undefined',
+    '',
+  ],
+  [
+    'a dead item stays',
+    /never been in the queue/,
+    'queue-keys',
+    'const removal = removalSteps(',
+    'if (item.hasLetter) return []\n const removal = removalSteps(',
+  ],
+  [
+    'a claim that is given up writes an older value',
+    /come back/,
+    'queue-claim',
+    'op.delete(path), ...guard,',
+    'op.delete(path),',
+  ],
+  [
+    'a shared write keeps the first value',
+    /never been in the queue/,
+    'puts/put-steps',
+    'this.#puts.flatMap(put => (put.hash',
+    'this.#puts.toReversed().flatMap(put => (put.hash',
+  ],
+  ['a key outlasts its item', /key has no item/, 'queue-keys', ', op.delete(parentOf(path))', ''],
+  [
+    'cancel takes a conflict for success',
+    /removed nothing/,
+    'queue-controls',
+    'if (conflict === undefined) return true',
+    'return true',
+  ],
+  ['a claim ignores a pause', /during a pause/, 'queue-claim', 'if (entry.isPaused)', 'if (false)'],
+  [
+    'a purge removes dead letters',
+    /no call has asked/,
+    'queue-controls',
+    "status === 'waiting' || status === 'delayed' ?",
+    "status !== undefined && status !== 'running' ?",
+  ],
+  [
+    'a purge leaves delayed items',
+    /purge has left/,
+    'queue-controls',
+    "status === 'waiting' || status === 'delayed' ?",
+    "status === 'waiting' ?",
+  ],
+  [
+    'putBackAll skips letters',
+    /putBackAll has left/,
+    'queue-controls',
+    'hasLetter ? (lock',
+    'hasLetter && lock!.czxid % 2n === 0n ? (lock',
+  ],
+  ['a lower concurrency leaves the waits', /K23/, 'worker-slots', 'if (this.#count > limit)', 'if (limit === 0)'],
+]
+
+async function violationOf(run: typeof entry.recipeRun, seed: number): Promise<string> {
+  const { violation } = await run(seed, { scenario })
+  return violation === undefined ? '' : `seed ${seed}: ${violation.row}: ${violation.message}`
+}
+
+describe('simulation of a queue with keys', function () {
+  this.timeout(280_000)
+
+  for (const [first, last, tag] of [
+    [1, 3, ''],
+    [4, 80, ' @long'],
+  ] as const)
+    it(`K21 to K23: holds for seeds ${first} to ${last}${tag}`, async () => {
+      for (let seed = first; seed <= last; seed++) expect(await violationOf(entry.recipeRun, seed)).to.equal('')
+    })
+
+  for (const [name, found, file, from, to] of mutants)
+    it(`notices that ${name} @mutant`, async () => {
+      const { recipeRun } = await importMutant<typeof entry>(ENTRY, [
+        { file: `lib/recipes/queue/${file}.ts`, from, to },
+      ])
+      const seen: string[] = []
+      for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+        seen.push(await violationOf(recipeRun, seed))
+        if (found.test(seen.at(-1)!)) return
+      }
+      expect.fail(`seen: ${seen.filter(Boolean).join('\n')}`)
+    })
+})
