@@ -45,7 +45,10 @@ export class CrashWatch {
 
   /** The last ones of the last day, oldest first. */
   get crashes(): readonly Crash[] {
-    const isVacant = (id: PeerId) => this.#neighbours().errorsOf(id).at(-1)?.isVacant === true
+    const isVacant = (id: PeerId) =>
+      this.#neighbours()
+        .errorsOf(id)
+        .some(error => error.isVacant)
     const listed = [...this.#absent].flatMap(([id, { crash, isWitnessed }]) =>
       isWitnessed && isVacant(id) ? crash : [],
     )

@@ -1,7 +1,8 @@
 /** The admin page in Chromium when its requests are slow or fail, and when data change behind it. Needs a build. */
 import { expect } from 'chai'
+import { BehaviorSubject } from 'rxjs'
 import { type Client, json, op, type Peer, settings, sharedMap, text } from '../../../lib/index.js'
-import { Lock, Queue } from '../../../lib/recipes/index.js'
+import { Lock, Queue, Schedule } from '../../../lib/recipes/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
@@ -227,6 +228,17 @@ describe('the controls of the admin page in a browser', function () {
     await page.click('Discard it')
     await has('.figures dd', ['2', '0', '0', '4'])
     await zk.delete('/queues/mails', { recursive: true })
+  })
+
+  it('shows that a schedule is switched off', async () => {
+    const [cron, stop] = [new BehaviorSubject<string | undefined>('@daily'), new AbortController()]
+    const running = (await Schedule.open(zk, '/schedules/report', cron)).run(() => {}, { signal: stop.signal })
+    await go('schedules')
+    await page.shows('@daily')
+    cron.next(undefined)
+    await has('td .badge', ['switched off'])
+    stop.abort()
+    await running
   })
 
   it('pauses and resumes a queue, and purges only the items that were confirmed', async () => {

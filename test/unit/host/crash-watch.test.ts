@@ -13,7 +13,11 @@ function watching(link: { notice?: AutopilotNotice } = { notice: RUNS }) {
   const facts = { wall: 1000, needed: true, isVacant: false }
   const watch = new CrashWatch({ wall: () => facts.wall }, () => ({
     stateOf: () => ({ needed: facts.needed }) as never,
-    errorsOf: () => [{ text: '', health: 'member-down', isVacant: facts.isVacant }],
+    errorsOf: () => [
+      { text: 'refused', health: 'member-down', isVacant: facts.isVacant },
+      // The address of a container goes silent soon after its process has ended.
+      { text: 'unreachable', health: 'member-down' },
+    ],
   }))
   const status = (serving: boolean, isListed: boolean) => {
     const members = isListed ? [{ id, address: 'tcp://b:1', role: 'participant' as const }] : []

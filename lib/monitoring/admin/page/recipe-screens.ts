@@ -181,7 +181,7 @@ function scheduleRow({ path, cron, timeZone, running, last, next, leader, proces
   const others = processes > 1 && soft(`${count(processes - 1)} more can take over`)
   return [
     pathLink(path),
-    [h('p', {}, typed(cron)), soft(h('bdi', {}, timeZone))],
+    cron === 'off' ? badge('plain', 'switched off') : [h('p', {}, typed(cron)), soft(h('bdi', {}, timeZone))],
     [running && runOf(running, state), last && runOf(last), !running && !last && 'none yet'],
     next === undefined ? NONE : [h('p', {}, relativeTime(next)), soft(time(next))],
     leader === undefined ? badge('bad', 'no process') : [h('p', {}, typed(leader)), others],
