@@ -1,4 +1,4 @@
-# Members without a disk. Apply it with services.yaml; see docs/operating/deploy.md.
+# Members without a disk. Apply it with services.yaml; see docs/operating/production.md#without-a-store.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-// Three members on one host, under PM2. See docs/operating/deploy.md.
+// Three members on one host, under PM2. See docs/operating/production.md#without-a-store.
 module.exports = {
   apps: [
     {

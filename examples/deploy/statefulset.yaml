@@ -1,4 +1,4 @@
-# Members with a volume each. Apply it with services.yaml; see docs/operating/deploy.md.
+# Members with a volume each. Apply it with services.yaml; see docs/operating/production.md#without-a-store.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

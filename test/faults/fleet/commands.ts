@@ -1,4 +1,4 @@
-/** The commands of docs/operating/deploy.md that every deployment offers: metrics, status and backup. */
+/** The commands of docs/operating/production.md that every deployment offers: metrics, status and backup. */
 import { deepEqual, match } from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -54,7 +54,7 @@ export class Cluster {
     this.trial.background(this.#api.mirror(slices, this.#slices, () => this.#route()))
   }
 
-  /** The commands of docs/operating/deploy.md. */
+  /** The commands of docs/operating/production.md. */
   async install(): Promise<void> {
     await this.open()
     const keys = [`--from-literal=secret=${this.secret}`, `--from-literal=operator=operator:${randomSecret()}`]
