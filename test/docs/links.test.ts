@@ -14,7 +14,7 @@ const NAMED_BY_RELEASES = [
   'docs/troubleshooting.md#queues-and-schedules',
   'docs/guide/other-libraries.md#fences-in-java-and-python',
   'docs/operating/backup.md#a-lost-majority',
-  'docs/operating/moving-a-store.md',
+  'docs/operating/store.md#moving-or-copying-a-store',
   'docs/operating/store-backups.md#a-lost-index',
   'docs/operating/store-backups.md#damage',
   'docs/reference/systems.md',

@@ -2,7 +2,7 @@ import { pathToFileURL } from 'node:url'
 import { testFolder } from '../../support/temporary-folders.js'
 import { expectMove, expectSeed } from './moved-store.js'
 
-describe('the examples of docs/operating/moving-a-store.md', function () {
+describe('the examples of docs/operating/store.md', function () {
   this.timeout(60_000)
   const folder = testFolder()
 

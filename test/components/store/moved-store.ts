@@ -1,4 +1,4 @@
-/** Follows docs/operating/moving-a-store.md with the built package, from a directory to any store. */
+/** Follows docs/operating/store.md with the built package, from a directory to any store. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,8 +8,9 @@ import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 
-const page = readFileSync(join(root, 'docs/operating/moving-a-store.md'), 'utf8')
-const blockOf = (language: string) => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!
+const page = readFileSync(join(root, 'docs/operating/store.md'), 'utf8')
+const section = page.split('\n## Moving or copying a store\n')[1]!
+const blockOf = (language: string) => section.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!
 
 export function expectMove(target: string): Promise<void> {
   return inPackage(async folder => {
