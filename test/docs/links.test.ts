@@ -15,8 +15,8 @@ const NAMED_BY_RELEASES = [
   'docs/guide/other-libraries.md#fences-in-java-and-python',
   'docs/operating/backup.md#a-lost-majority',
   'docs/operating/store.md#moving-or-copying-a-store',
-  'docs/operating/store-backups.md#a-lost-index',
-  'docs/operating/store-backups.md#damage',
+  'docs/operating/backup.md#a-lost-index',
+  'docs/operating/backup.md#damage',
   'docs/reference/systems.md',
 ]
 

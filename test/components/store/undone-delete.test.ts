@@ -9,7 +9,7 @@ import { vivarium } from '../../support/command-line.js'
 import { backedUp } from '../../support/stores/backed-up.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
-describe('docs/operating/store-backups.md', function () {
+describe('docs/operating/backup.md', function () {
   this.timeout(60_000)
 
   it('has the commands that undo a delete which has left both backups', async () => {
@@ -45,7 +45,8 @@ describe('docs/operating/store-backups.md', function () {
       ['old.backup', join(folder, 'old.backup')],
       ['10m', before],
     ])
-    for (const [, line] of textOf('docs/operating/store-backups.md').matchAll(/^npx vivarium (.*)$/gm)) {
+    const section = textOf('docs/operating/backup.md').split('### Undo a mistaken delete')[1]!.split('\n#')[0]!
+    for (const [, line] of section.matchAll(/^npx vivarium (.*)$/gm)) {
       const { code, stderr } = await vivarium(line!.split(' ').map(word => ours.get(word) ?? word))
       expect(code, stderr).to.equal(0)
     }

@@ -10,7 +10,7 @@ import { StoredHistory } from './stored-history.js'
 const DAMAGE_CODES = ['STORE_DAMAGED', 'BACKUP_DAMAGED', 'BACKUP_TRUNCATED', 'FILE_INVALID'] as const
 const NONE_INTACT =
   'The index names no intact backup. Put the objects back, or look for others with vivarium backup --salvage ' +
-  '(docs/operating/store-backups.md#a-lost-index). To begin empty, name an empty store'
+  '(docs/operating/backup.md#a-lost-index). To begin empty, name an empty store'
 
 export interface IntactTree {
   readonly history: StoredHistory
