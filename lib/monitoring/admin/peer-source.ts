@@ -2,12 +2,14 @@
  * The admin page's data from the peer in its own process, and from the members that report to it.
  * Members, sessions, watches and elections need no session, so they are shown without a quorum.
  */
+import { hostname } from 'node:os'
 import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'
 import { inspectionOf, readRenewed } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
+import { RELEASE } from '../../model/release.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
 import type { Remote } from '../../start/started-client.js'
 import { AdminService } from './admin-service.js'
@@ -122,12 +124,12 @@ class PeerSource implements Source {
     } catch {
       // The peer's thread has exited or does not respond. Its health reports which.
       const peer = this.#peer
-      const [status, { causes }] = await readRenewed(peer, () => [peer.status, peer.health()] as const)
+      const [status, { causes, safeToStop }] = await readRenewed(peer, () => [peer.status, peer.health()] as const)
       const { id, ensemble, state, role, epoch, applied, members } = status
       return {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: formatId(applied) },
         ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
-        causes,
+        ...{ host: hostname(), release: RELEASE, causes, safeToStop },
         links: members.map(({ id, address, role, connected, linkNeeded, service }) => ({
           id,
           service,

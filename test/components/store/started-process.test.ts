@@ -48,7 +48,7 @@ describe('a process with a store', function () {
   it('begins no second fleet while a frozen member of a store that was deleted runs, and begins once that has ended', async () => {
     const first = await holder({ VIVARIUM_STORE: url })
     const fleets = new FleetsOfHost(url)
-    await until(() => fleets.isOnThisHost())
+    await until('the fleet is announced', () => fleets.isOnThisHost())
     process.kill(first.child.pid!, 'SIGSTOP')
     await rename(fileURLToPath(url), join(folder, 'deleted'))
     const env = { VIVARIUM_SECRET: 'sixteen bytes or more', VIVARIUM_ADDRESS: '127.0.0.1', VIVARIUM_STORE: url }

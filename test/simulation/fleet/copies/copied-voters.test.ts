@@ -77,7 +77,7 @@ async function play(seed: number, list: 'fixed' | 'logged'): Promise<number[]> {
 
 describe('E7: voters that start from copies of their files', function () {
   this.timeout(240_000)
-  const seeds = range(1, Number(process.env.SEEDS ?? 6))
+  const seeds = range(1, 6)
 
   for (const list of ['fixed', 'logged'] as const)
     it(`elect a leader that has every acknowledged write, with a ${list} member list`, async () => {

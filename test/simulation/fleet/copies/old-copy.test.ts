@@ -3,8 +3,8 @@ import { expect } from 'chai'
 import type { PeerOptions } from '../../../../lib/index.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { Piloted } from '../piloted.js'
-import { snapshotOf } from './snapshot-of.js'
 import { type Story, storeRun } from '../store/store-run.js'
+import { snapshotOf } from './snapshot-of.js'
 
 class Grown extends Piloted {
   constructor(options: Partial<PeerOptions> = {}) {
