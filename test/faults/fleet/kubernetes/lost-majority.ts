@@ -1,5 +1,5 @@
 /**
- * Loses the data of both followers, and recovers as docs/operating/production.md says.
+ * Loses the data of both followers, and recovers as docs/operating/backup.md says.
  * The leader has every acknowledged write.
  */
 import { ok } from 'node:assert/strict'
