@@ -27,7 +27,7 @@ let decoder: Decoder | undefined
  * - An object of a class is read back as a plain object with its fields.
  * - A RegExp, Promise, function, cycle or key `__proto__` throws CODEC_ERROR, because it could not be read back
  *   unchanged. So does a Date, Map or Set with fields of its own, and a Date with milliseconds over 2⁴² s from 1970.
- * - So does a lone surrogate in a string of under 64 characters. In a longer one, cbor-x writes U+FFFD.
+ * - So does a string with a lone surrogate, which has no UTF-8 form.
  *
  * @example decodeCborValue(encodeCborValue({ dark: true, sizes: [1, 2.5] })) // { dark: true, sizes: [1, 2.5] }
  */
@@ -80,6 +80,7 @@ const WITH_CONTENT = [Date, Map, Set, RegExp, URLSearchParams]
  * - An `ArrayBuffer` becomes its bytes.
  */
 function storable(value: unknown, key = '', depth = 0): unknown {
+  if (typeof value === 'string') checkText(value)
   if (typeof value !== 'object' || value === null) return value
   if (ArrayBuffer.isView(value)) return storableView(value)
   if (tagOf(value) === 'Date' && Object.keys(value).length === 0) return new Date(value as Date)
@@ -91,6 +92,12 @@ function storable(value: unknown, key = '', depth = 0): unknown {
     if (json !== value) return storable(json, key, depth + 1)
   }
   return Array.isArray(value) ? storableItems(value, depth + 1) : storableFields(value, depth + 1)
+}
+
+/** In a long string, cbor-x would write U+FFFD. */
+function checkText(text: string): void {
+  if (!(text as string & { isWellFormed(): boolean }).isWellFormed())
+    throw new TypeError('a string has half a surrogate pair, as after cutting an emoji. Use toWellFormed()')
 }
 
 function storableItems(items: readonly unknown[], depth: number): readonly unknown[] {
@@ -113,6 +120,7 @@ function storableFields(value: object, depth: number): object {
     throw new TypeError(`${nameOf(value)} has fields of its own, which would be lost`)
   let copy: Record<string, unknown> | undefined
   for (const [name, field] of fields) {
+    checkText(name)
     const stored = storable(field, name, depth)
     // `scanCbor` refuses a key `__proto__` later. Here it must not become the prototype of the copy.
     if (!Object.is(stored, field) && name !== '__proto__') {

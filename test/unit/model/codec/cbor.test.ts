@@ -225,6 +225,8 @@ describe('cbor value codec', () => {
     ['a symbol', Symbol('x')],
     ['a bigint beyond 64 bits', 2n ** 64n],
     ['a lone surrogate', '\ud800'],
+    ['a lone surrogate in a long string', ['\ud800'.padStart(99)]],
+    ['a lone surrogate in a long key', { ['\ud800'.padStart(99)]: 1 }],
     ['a lone surrogate in a key', { '\udfff': 1 }],
     ['a key __proto__', JSON.parse('{"__proto__":1}')],
     ['a cycle', cycle],
