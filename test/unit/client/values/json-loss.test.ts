@@ -48,6 +48,7 @@ describe('a value whose content JSON drops', () => {
   }
   const LOST = {
     'a Set': new Set([1]),
+    'a Map Iterator': new Map([[1, 2]]).values(),
     'a Map': new Map([[1, 2]]),
     'an Error': new Error('declined'),
     'a promise': Promise.resolve(),
