@@ -53,7 +53,7 @@ export type Defaults<T> = T extends readonly unknown[]
  *
  * Before the client's first session, the call waits for the ensemble with `wait: true`, or if the settings are not
  * valid without it. The CONNECTION_LOSS after `timeout` then names the setting. Under `start()`, settings without data
- * also wait for the join by default, until 8 s after the start.
+ * also wait for the join by default, without a limit.
  *
  * @example
  * const gateway = await settings(zk, '/config/gateway', {

@@ -223,6 +223,22 @@ describe('an update whose function returns nothing', () => {
       expect(await stored()).to.equal(STORED)
     })
 
+  it('is refused if it returns a part of the argument that it has changed', async () => {
+    for (const part of [['b'], null]) {
+      const assign = (config: { hosts: unknown }) => (config.hosts = part)
+      await refused(w.zk.at('/config', json).update(assign), 'BAD_ARGUMENTS')
+    }
+    await w.zk.set('/config', '[{"a":2},{"a":1}]')
+    const list = w.zk.at('/config', json)
+    await refused(
+      list.update(items => items.pop()),
+      'BAD_ARGUMENTS',
+    )
+    await list.update(items => ({ items: items.reverse() }))
+    await list.update(({ items }) => items)
+    expect((await list.update(items => items[0])).value).to.deep.equal({ a: 1 })
+  })
+
   it('leaves a znode without data as it is', async () => {
     await w.zk.set('/config', undefined)
     expect((await at(json).update(config => config)).stat.version).to.equal(1)

@@ -338,6 +338,17 @@ describe('a shared map', () => {
         expect([map.get('a'), runs]).to.deep.equal([11, 2])
       })
 
+  it('C18: runs a transaction again whose update uses a read outside its view', async () => {
+    const map = await open()
+    let runs = 0
+    await world.zk.transact(async view => {
+      const count = map.get('a') ?? 0
+      if (runs++ === 0) await map.set('a', 10)
+      await map.in(view).update('a', () => count + 1)
+    })
+    expect([map.get('a'), runs]).to.deep.equal([11, 2])
+  })
+
   it('runs a transaction once that has not read the map since it began', async () => {
     const [map, other] = [await open(), await sharedMap(world.zk, '/other')]
     let runs = 0
