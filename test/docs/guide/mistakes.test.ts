@@ -68,18 +68,18 @@ describe('the mistakes without a warning', () => {
     expect([running.size, warnings]).to.deep.equal([0, []])
   })
 
-  it('map.get and the outer client are no part of a transaction', async () => {
+  it('map.get of a key that is not written, and the outer client, are no part of a transaction', async () => {
     const [zk, other] = clients
     const [map, ofOther] = [await sharedMap<number>(zk, '/counts'), await sharedMap<number>(other, '/counts')]
     for (const key of ['wrong', 'right']) {
       let runs = 0
       await zk.transact(async view => {
         const count = (key === 'wrong' ? map.get(key) : await map.in(view).get(key)) ?? 0
-        if (runs++ === 0) await ofOther.update(key, (count = 0) => count + 1).then(() => zk.sync())
-        map.in(view).set(key, count + 1)
+        if (runs++ === 0) await ofOther.set(key, 1).then(() => zk.sync())
+        map.in(view).set(`${key} copy`, count)
       })
     }
-    expect([map.get('wrong'), map.get('right')]).to.deep.equal([1, 2])
+    expect([map.get('wrong copy'), map.get('right copy')]).to.deep.equal([0, 1])
 
     await zk.multi([op.create('/wrong', 0), op.create('/right', 0)])
     const call = zk.transact(async view => {
@@ -91,17 +91,34 @@ describe('the mistakes without a warning', () => {
     expect([(await zk.get('/wrong')).value, (await zk.get('/right')).value, warnings]).to.deep.equal([1, 0, []])
   })
 
-  it('an update that returns the result of push stores a number', async () => {
+  it('a transaction commits without work that waits for something else', async () => {
     const [zk] = clients
-    await zk.create('/list', ['a'])
-    expect((await zk.update('/list', list => [...list, 'b'])).value).to.deep.equal(['a', 'b'])
-    const typed = zk.at('/list', withSchema(json, z.array(z.string())))
+    const pay = () => new Promise((_, reject) => setImmediate(reject, new Error('declined')))
+    await zk.transact(view => {
+      view.create('/wrong')
+      pay().catch(ignore)
+    })
+    const call = zk.transact(async view => {
+      view.create('/right')
+      await pay()
+    })
+    await call.catch(ignore)
+    expect([!!(await zk.exists('/wrong')), await zk.exists('/right'), warnings]).to.deep.equal([true, undefined, []])
+  })
+
+  it('an update stores the result of splice, and of push on a default', async () => {
+    const [zk] = clients
+    const upsert = { upsert: true }
+    expect((await zk.update('/list', (list = []) => [...list, 'a', 'b'], upsert)).value).to.deep.equal(['a', 'b'])
+    expect((await zk.update('/list', list => list.toSpliced(0, 1))).value).to.deep.equal(['b'])
+    expect((await zk.update('/list', list => list.splice(0, 1))).value).to.deep.equal(['b'])
+    const typed = zk.at('/new', withSchema(json, z.array(z.string())))
     await refused(
       // @ts-expect-error a number is no list
-      typed.update(list => list!.push('c')),
+      typed.update((list = []) => list.push('a'), upsert),
       'INVALID_DATA',
     )
-    expect([(await zk.update('/list', list => list.push('c'))).value, warnings]).to.deep.equal([3, []])
+    expect([(await zk.update('/new', (list = []) => list.push('a'), upsert)).value, warnings]).to.deep.equal([1, []])
   })
 
   it('lease.check alone passes for a lease that has ended', async () => {
@@ -120,18 +137,5 @@ describe('the mistakes without a warning', () => {
     const results = [await ensemble.run(limiter.take('ann')), await ensemble.run(limiter.take('ann'))]
     expect(results.map(Boolean)).to.deep.equal([true, true])
     expect([results.map(({ allowed }) => allowed), warnings]).to.deep.equal([[true, false], []])
-  })
-
-  it('create stores options that are in the place of the value', async () => {
-    const [zk, other] = clients
-    const typed = zk.withCodec(withSchema(json, z.string()))
-    // @ts-expect-error options are no string
-    await refused(typed.create('/typed', { ephemeral: true }), 'INVALID_DATA')
-    await zk.create('/wrong', { ephemeral: true })
-    await zk.create('/right', undefined, { ephemeral: true })
-    await zk.close()
-    await other.sync()
-    expect((await other.get('/wrong')).value).to.deep.equal({ ephemeral: true })
-    expect([await other.exists('/right'), warnings]).to.deep.equal([undefined, []])
   })
 })
