@@ -103,7 +103,7 @@ function recurringBlocks({ crossed, seeds, noiseMs }: Size): void {
       return outage
     }
 
-    // The figures of docs/operating/performance.md.
+    // The figures of docs/internals/design.md.
     for (const [calmMs, ms] of [
       [0, 4600],
       [60_000, 1400],
