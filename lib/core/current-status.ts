@@ -18,7 +18,7 @@ export function statusOf(parts: StatusParts, replaying: boolean, now: number): P
   const { self, roles, log, members } = parts
   const { attachments } = parts.service.clients
   const { shownName, phase, leaderId, epoch, serving, diverged, candidacy } = roles
-  const { repairing, voterStates } = candidacy
+  const { repairing, abstainsAsCopy, voterStates } = candidacy
   const { last, committed, applied, commitPoint } = log
   const confirming = attachments.confirmation.open
   return {
@@ -33,6 +33,7 @@ export function statusOf(parts: StatusParts, replaying: boolean, now: number): P
     diverged,
     repairing,
     damagedVoters: voterStates.damaged,
+    abstainsAsCopy,
     isIneligible: roles.handoverPause.isIneligible(now),
     handoverCause: roles.handoverPause.cause,
     unsyncedVoters: voterStates.unsynced,

@@ -38,6 +38,8 @@ export interface PeerStatus {
   readonly repairing: boolean
   /** Voters known to be in that state, this peer included. */
   readonly damagedVoters: readonly PeerId[]
+  /** It is `repairing` only because its files are a copy. Its log is intact, but may be old. */
+  readonly abstainsAsCopy: boolean
   /** This peer has handed the leadership over, and is ineligible for a while. */
   readonly isIneligible: boolean
   /** Why it last did so. */
@@ -135,6 +137,7 @@ export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
     a.readOnly === b.readOnly &&
     a.diverged === b.diverged &&
     a.repairing === b.repairing &&
+    a.abstainsAsCopy === b.abstainsAsCopy &&
     a.list === b.list &&
     a.appliedList === b.appliedList &&
     sameIds(a.damagedVoters, b.damagedVoters) &&

@@ -11,8 +11,8 @@ import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
 /** For the log and `health()`. */
 export const COPY_WAITS =
   'the data directory is a copy of files, and may lack acknowledged writes. This voter counts after it has synced ' +
-  'with a leader, or when all voters run. If the copy is the last state of this member, stop it, and delete the file ' +
-  '"inode" in the copy'
+  'with a leader, or when all voters run. If a voter is gone for good, stop this member, and delete the file "inode" ' +
+  'in the copy. That loses the writes which only the gone voters and the original had'
 
 export class CopiedVoter {
   /** The best vote of all voters, from when they were all looking until one of them is gone. */

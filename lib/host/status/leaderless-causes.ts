@@ -32,7 +32,9 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   // An empty peer that joins has no link, so only a query finds it. A link is newer than the last query.
   const { lostVoters, hasSuccessor } = host.signsOfLoss
   const replaced = lostVoters.filter(id => !present.includes(id))
-  const lost = [...damagedVoters, ...(isLoss ? unsyncedVoters : []), ...replaced]
+  // Beside a copy, the others may be copies too, which need only the missing voters.
+  const damaged = host.core.status.abstainsAsCopy ? [] : damagedVoters
+  const lost = [...damaged, ...(isLoss ? unsyncedVoters : []), ...replaced]
   // Without any data, the first election needs every voter.
   const needsAll = !hasData && unsyncedVoters.length > 0
   const cause = quorumCause({ list, present, lost, needsAll, hasSuccessor, loss: host.loss })

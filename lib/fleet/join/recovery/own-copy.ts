@@ -9,12 +9,13 @@ import { compareLists, type DynamicConfig } from '../../../model/members/member-
 
 /** @param committed the newest committed list that the member knows */
 export function copyOf(core: FleetHost['core'], self: PeerDescription, committed: DynamicConfig): Copy {
-  const { role, epoch, logged, list, repairing, diverged } = core.status
+  const { role, epoch, logged, list, repairing, abstainsAsCopy, diverged } = core.status
   return {
     incarnation: self.incarnation,
     address: self.address,
     role: role === 'looking' || role === 'leading' ? role : 'following',
-    faulty: repairing || diverged,
+    // A copy of files may be old, as any survivor may. A recovery must not prefer still older data to it.
+    faulty: (repairing && !abstainsAsCopy) || diverged,
     epoch,
     zxid: logged,
     time: Math.floor(core.replica.time),

@@ -1,7 +1,7 @@
 /**
  * The file `inode` names its own inode and time of birth, so it tells a copy of the files from the directory that a
  * peer has left. docs/internals/format.md "Directory".
- * - Each start replaces it. So a copy is noticed also if it was written over the files of the original.
+ * - Each start and each stop replaces it. So a copy is noticed also if it was written over the files of the original.
  * - A copy keeps the old file until its peer has synced, however often it starts.
  * - A directory without the file, or with that of another incarnation, counts as the original.
  * - The device does not count, because a reboot or another machine gives the same volume another number.

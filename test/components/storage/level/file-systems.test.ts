@@ -68,9 +68,15 @@ describe('a data directory', () => {
       })
 
       it('E7: is a copy if an older one was written over its files', async () => {
-        await restart(() => cpSync(dataDir, `${dataDir}.older`, { recursive: true }))
-        const overwrite = () => fs.writeFileSync(`${dataDir}/inode`, fs.readFileSync(`${dataDir}.older/inode`))
+        // Without a time of birth, a reused inode number would hide the copy. The link keeps the number taken.
+        await restart(() => fs.linkSync(`${dataDir}/inode`, `${dataDir}.older`))
+        const overwrite = () => fs.writeFileSync(`${dataDir}/inode`, fs.readFileSync(`${dataDir}.older`))
         expect(await restart(overwrite)).to.equal(true)
+      })
+
+      it('E7: is a copy if one from its running peer was written over its files', async () => {
+        const older = fs.readFileSync(`${dataDir}/inode`)
+        expect(await restart(() => fs.writeFileSync(`${dataDir}/inode`, older))).to.equal(true)
       })
 
       it('is no copy after a move, a change of modes, or a reboot that changes its device', async () => {
@@ -87,6 +93,11 @@ describe('a data directory', () => {
         expect(await storage!.findMissing('all')).to.equal(undefined)
         replaceByCopy()
         expect(await storage!.findMissing('log')).to.include('was replaced')
+      })
+
+      it('E7: stays a copy if it has replaced the open directory, and the peer stops before it notices', async () => {
+        replaceByCopy()
+        expect(await restart()).to.equal(true)
       })
     })
 

@@ -7,6 +7,10 @@ import type { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.j
 import { Machines } from '../../join/machines.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import { Piloted, range } from '../piloted.js'
+import type { Instance } from '../store/instance.js'
+import { type Story, storeRun } from '../store/store-run.js'
+import type { StoredFleet } from '../store/stored-fleet.js'
+import { storeFaults } from '../store/virtual-store.js'
 import { snapshotOf } from './snapshot-of.js'
 
 /** Does what the file `inode` does for a data directory. */
@@ -98,4 +102,88 @@ describe('E7: voters that start from copies of their files', function () {
       undo()
     }
   })
+})
+
+describe('E7: a fleet whose voters start from copies of their files', function () {
+  this.timeout(240_000)
+
+  async function passes(play: Story['play'], setting?: Story['setting']): Promise<void> {
+    const { violation } = await storeRun({ name: 'E7', setting: { hasDisks: true, ...setting }, play }, 1)
+    expect(violation?.message).to.equal(undefined)
+  }
+
+  /** Kills two voters, and gives one a copy from before some writes. Resolves with that one and the other. */
+  async function withOlderCopy(fleet: StoredFleet): Promise<[Instance, Instance]> {
+    const [copy, other] = (await fleet.begin(2)) as [Instance, Instance]
+    for (const each of [copy, other]) each.kill()
+    const putBack = await snapshotOf(copy.machine)
+    for (const each of [copy, other]) each.start()
+    await fleet.settle('E7')
+    for (const each of [copy, other]) each.kill()
+    await putBack()
+    markAsCopy(copy.machine.disk)
+    return [copy, other]
+  }
+
+  it('lets the only survivor be recovered with its token', async () => {
+    const fleet = new Piloted(3, () => ({}))
+    await fleet.join(1, 2, 3)
+    await fleet.settled((await fleet.settled(fleet.machine(1).client({}))).create('/paid'))
+    await fleet.pass(1000)
+    fleet.crash(1, 2, 3)
+    markAsCopy(fleet.machine(1).disk)
+    const copy = await fleet.settled(fleet.machine(1).start())
+    await fleet.until('it names the loss', () => fleet.machine(1).host!.loss !== undefined)
+    const { token } = fleet.machine(1).host!.loss!
+    expect(copy.health().causes.filter(({ code }) => code === 'voter-damaged')).to.have.length(1)
+    expect(copy.health().causes[0]!.next).to.include(token)
+    fleet.crash(1)
+    const recovered = await fleet.settled(fleet.machine(1).start({ recover: token }))
+    await fleet.until('it serves', () => recovered.status.serving)
+    expect(recovered.view.children('/')).to.include('paid')
+  })
+
+  it('goes on from a copy that is newer than the backup, when the other voters have ended', () =>
+    passes(async fleet => {
+      const all = await fleet.begin(3)
+      const copy = fleet.leader
+      await (await copy.machine.client({})).create('/paid')
+      for (const each of all) each.kill()
+      markAsCopy(copy.machine.disk)
+      copy.start()
+      await fleet.takeWrites('E7', [copy, ...fleet.add(1)])
+      fleet.check('E7', !copy.machine.opened!.view.children('/')?.includes('paid') && 'the write is lost')
+    }))
+
+  it('lets a copy win no tie-break', () =>
+    passes(
+      async fleet => {
+        const [copy, other] = await withOlderCopy(fleet)
+        copy.start()
+        await fleet.wait('E7', [copy], 30_000)
+        other.start()
+        await fleet.settle('E7')
+      },
+      { proof: 'none' },
+    ))
+
+  it('lets a copy win no tie-break if the other voter has met it, and is gone before the sync', () =>
+    passes(
+      async fleet => {
+        const [copy, other] = await withOlderCopy(fleet)
+        fleet.failStore(storeFaults.refusing, other)
+        const undo = replaceMethod(CopiedVoter.prototype, 'review', review => {
+          return function (this: CopiedVoter, ...args) {
+            const hasChanged = review.apply(this, args)
+            if (hasChanged && this.floor !== undefined) fleet.cutOff(other)
+            return hasChanged
+          }
+        })
+        for (const each of [copy, other]) each.start()
+        await fleet.wait('E7', [copy], 30_000).finally(undo)
+        fleet.heal()
+        await fleet.settle('E7')
+      },
+      { proof: 'none' },
+    ))
 })
