@@ -14,8 +14,9 @@ import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
-import { createMissing, createWithParents, finalPath, upserts } from './missing-znodes.js'
+import { createWithParents, finalPath, upserts } from './missing-znodes.js'
 import type { Bytes, Fallback, Requests } from './requests.js'
+import { upsert } from './upserts.js'
 
 const DELETES_AT_ONCE = 100
 
@@ -52,22 +53,6 @@ export function remove(requests: Requests, path: string, options: DeleteOptions,
   if (options.recursive !== true) return requests.delete(path, options.version, scope, fallback)
   const work = () => withFallback(fallback, deleteSubtree(requests, path, options.version, scope))
   return requests.storedAtEnd('delete', path, scope, work)
-}
-
-/** Sets a znode's data, or creates the znode if it is missing. */
-async function upsert(
-  requests: Requests,
-  path: string,
-  data: Uint8Array | null,
-  parents: boolean | undefined,
-  scope: CallScope,
-): Promise<Stat> {
-  for (;;) {
-    const stat = await except('NO_NODE', requests.set(path, data, undefined, scope))
-    if (stat !== undefined) return stat
-    const created = await createMissing(requests, path, data, parents, scope)
-    if (created !== undefined) return created
-  }
 }
 
 /** Deletes the descendants, deepest first, then the znode. Repeats if children appeared meanwhile. */

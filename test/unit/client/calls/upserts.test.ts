@@ -1,6 +1,7 @@
 /** Concurrent calls that create missing znodes and parents. */
 import { expect } from 'chai'
-import { type Client, Permission, sharedMap, text } from '../../../../lib/index.js'
+import fc from 'fast-check'
+import { type Client, Permission, type Stat, sharedMap, text } from '../../../../lib/index.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 import { upTo } from '../../../support/peers/observations.js'
 import { refused } from '../../../support/refusal.js'
@@ -49,6 +50,46 @@ describe('concurrent upserts', () => {
     const stats = await ensemble.run(Promise.all(upTo(5).map(n => zk.chroot('/app').set('/a/b', `${n}`, UPSERT))))
     expect(stats.map(({ version }) => version)).to.deep.equal([0, 1, 2, 3, 4])
     expect((await zk.get('/app/a/b')).value).to.equal(`${upTo(5).at(-1)}`)
+  })
+
+  it('take effect in the order of their calls at each path', () => {
+    const call = fc.record({
+      path: fc.constantFrom('/a', '/b', '/x/a', '/x/b', '/y/a', '/x/y/a'),
+      afterMs: fc.constantFrom(0, 0, 1, 2, 4),
+    })
+    let runs = 0
+    const property = fc.asyncProperty(fc.array(call, { minLength: 8, maxLength: 8 }), async given => {
+      const root = `/run-${runs++}`
+      const calls: Promise<Stat>[] = []
+      for (const { path, afterMs } of given) {
+        if (afterMs > 0) await ensemble.advance(afterMs)
+        calls.push(calls.length % 2 ? zk.chroot(root).set(path, '', UPSERT) : zk.set(root + path, '', UPSERT))
+      }
+      const versions = (await ensemble.run(Promise.all(calls))).map(({ version }) => version)
+      const earlier = given.map(({ path }, at) => given.slice(0, at).filter(each => each.path === path).length)
+      expect(versions).to.deep.equal(earlier)
+    })
+    return fc.assert(property, { numRuns: 60 })
+  })
+
+  it('have their own limits and errors while they wait for the first one at their path', async () => {
+    const first = zk.set('/a/b/c', 'first', UPSERT)
+    // Its answer follows the refusal of that set.
+    await zk.exists('/a')
+    await ensemble.advance(0)
+    const stop = new AbortController()
+    const calls = [
+      refused(zk.set('/a/b/c', 'aborted', { ...UPSERT, signal: stop.signal }), 'ABORTED', 'not-applied'),
+      refused(zk.set('/a/b/c', 'late', { ...UPSERT, timeout: 1 }), 'CONNECTION_LOSS', 'not-applied'),
+      refused(zk.set('/a/b/c', 'x'.repeat(2_000_000), UPSERT), 'DATA_TOO_LARGE', 'not-applied'),
+    ]
+    stop.abort()
+    await ensemble.run(Promise.all([first, ...calls]))
+    expect((await zk.get('/a/b/c')).value).to.equal('first')
+  })
+
+  it('send few requests each if all are refused at one path', async () => {
+    expect(await txnsOf(100, () => refused(zk.set('/no/parent', '', { upsert: true }), 'NO_NODE'))).to.be.below(5)
   })
 
   it('keep the value of a znode that is also a parent', async () => {
