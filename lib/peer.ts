@@ -26,8 +26,8 @@ import type { StartedClient } from './start/started-client.js'
  * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
  *
  * The client has the codec `json`, and renews its session. The ensemble gets one second to answer. Then the call
- * resolves without it: calls wait, and `health()` says why. Settings, mirrors and flags without data wait until 8 s
- * after the start. After that they have their defaults, and the instance is unready until they are loaded.
+ * resolves without it: calls wait, and `health()` says why. Settings, mirrors and flags without data wait until the
+ * data come, and the instance is unready meanwhile.
  *
  * Further calls in this process give the same client until it is closed, also after a hot reload. They can add `wait`,
  * `stopOnSignal` and `codec`; the other options of the first call stay. Other variables give another client.

@@ -19,7 +19,7 @@ export const zookeeperCodes = {
   UNIMPLEMENTED: -6,
   // either: A recipe, `atLeast`, `serving`, `join` or a graceful leave ran out of time.
   OPERATION_TIMEOUT: -7,
-  // not-applied: The path is invalid, or an option of the call is wrong or unknown.
+  // not-applied: The path is invalid, an option is wrong or unknown, or a callback has given a wrong result.
   BAD_ARGUMENTS: -8,
   // not-applied: No quorum of the new voters is caught up with the leader.
   NEW_CONFIG_NO_QUORUM: -13,
@@ -74,7 +74,7 @@ export const ownCodes = [
   'DATA_TOO_LARGE',
   // not-applied: The codec cannot encode the value, or cannot decode the data.
   'CODEC_ERROR',
-  // not-applied: A value does not fit its schema, or a flag is malformed.
+  // not-applied: A value does not fit its schema or would not read back as written, or a flag is malformed.
   'INVALID_DATA',
   // Another process listens at that port or path.
   'PORT_IN_USE',

@@ -1,7 +1,7 @@
 /**
  * Keeps an instance of `start()` from running on its defaults by accident (C28).
  *
- * - Settings, mirrors and flags that have no data wait for them. A call with a timeout then goes on, and its reads throw.
+ * - Settings, mirrors and flags that have no data wait for them. A call with a timeout goes on, and its reads throw.
  * - A path that is still missing at the shared deadline, or that goes on without data, is logged. It keeps the instance
  *   unready until it is loaded or closed.
  */

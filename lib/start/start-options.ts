@@ -44,7 +44,7 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
   /**
    * True waits for a session, and so for a quorum. After `timeout` the call rejects with CONNECTION_LOSS. With false,
    * settings and mirrors do not wait for the join either.
-   * @default only settings, mirrors and flags without data wait, until 8 s after the start
+   * @default only settings, mirrors and flags without data wait, until the data come
    */
   readonly wait?: boolean | undefined
   /** The timeout of `wait`, and the default timeout of a call, in ms. @default 30_000 */
