@@ -51,7 +51,7 @@ describe('W18: a change that the instances check', function () {
   it('prints what the manual shows', async () => {
     await settings(gateway, '/config', { defaults: { tls: { port: 443 } } })
     await settings(orders, '/config', { defaults: { poolSize: 5 } })
-    const page = readFileSync(new URL('../../../docs/guide/confirming-changes.md', import.meta.url), 'utf8')
+    const page = readFileSync(new URL('../../../docs/guide/configuration.md', import.meta.url), 'utf8')
     const examples = [...page.matchAll(/^\$ vivarium (settings .*)\n([^$`]*)\n/gm)]
     const unnamed = (output: string) => output.replace(/ at .*\)/, '')
     expect(examples).to.have.length(2)
