@@ -1,9 +1,9 @@
-/** The marble diagrams of docs/guide/observables.md are those that marbles.ts draws, and each is shown. */
+/** The marble diagrams of the guide are those that marbles.ts draws, and each is shown. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { root } from '../support/built.js'
 import { diagrams, draw, folder } from './marbles.js'
+import { textOf } from './page-list.js'
 
 describe('the marble diagrams', () => {
   for (const [name, diagram] of Object.entries(diagrams))
@@ -11,8 +11,8 @@ describe('the marble diagrams', () => {
       expect(readFileSync(join(folder, `${name}.svg`), 'utf8')).to.equal(draw(diagram))
     })
 
-  it('are all shown on the page', () => {
-    const page = readFileSync(join(root, 'docs/guide/observables.md'), 'utf8')
+  it('are all shown in the guide', () => {
+    const page = textOf('docs/guide/observables.md') + textOf('docs/guide/jobs.md')
     const shown = [...page.matchAll(/!\[[^\]]{20,}\]\(\.\.\/marbles\/([\w-]+\.svg)\)/g)].map(([, name]) => name)
     expect(shown.sort()).to.deep.equal(readdirSync(folder).sort())
   })

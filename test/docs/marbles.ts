@@ -1,5 +1,5 @@
 /**
- * Draws the marble diagrams of docs/guide/observables.md: time from left to right, what happens above, what a
+ * Draws the marble diagrams of the guide: time from left to right, what happens above, what a
  * subscriber gets below. `node --import tsx test/docs/marbles.ts` writes them to docs/marbles/.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
