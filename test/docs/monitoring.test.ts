@@ -58,7 +58,7 @@ describe('the dashboard and the alert rules', () => {
 
   it('alert each cause of health() by one rule, but not a fleet that is meant to be small', () => {
     const matches = (expr: string, cause: string) =>
-      [...expr.matchAll(/cause([=!])~"([^"]*)"/g)].every(
+      [...expr.matchAll(/cause([=!])~?"([^"]*)"/g)].every(
         ([, is, all]) => all!.split('|').includes(cause) === (is === '='),
       )
     const ofCauses = rules.filter(({ expr }) => expr.includes('vivarium_health_cause'))
