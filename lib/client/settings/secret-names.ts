@@ -28,7 +28,7 @@ export function checkSecretNames(
     ({ name, parts }) => !isUsed(value, parts) && !declared.some(path => path.join('.') === name),
   )
   for (const { name, parts } of unknown) {
-    const meant = meantBy(parts, others)
+    const meant = meantBy(parts, others, parts.length > 1 && isUsed(value, parts.slice(0, -1)))
     if (meant === undefined && schema['~standard'].vendor !== 'vivarium') continue
     const step = meant === undefined ? 'Correct or remove it' : `Did you mean ${meant}?`
     throw badArguments(`settings: secrets names ${name}, which is no setting. ${step}`)
@@ -36,8 +36,13 @@ export function checkSecretNames(
   return unknown.map(({ name }) => name)
 }
 
-function meantBy(parts: readonly string[], paths: readonly (readonly string[])[]): string | undefined {
+/** @param hasParent its section exists, so a setting of that name elsewhere is another one */
+function meantBy(
+  parts: readonly string[],
+  paths: readonly (readonly string[])[],
+  hasParent: boolean,
+): string | undefined {
   const all = paths.map(path => lettersOf(path.join('')))
   const close = all.indexOf(nearest(lettersOf(parts.join('')), all) ?? '.')
-  return (paths[close] ?? paths.find(path => path.at(-1) === parts.at(-1)))?.join('.')
+  return (paths[close] ?? paths.find(path => !hasParent && path.at(-1) === parts.at(-1)))?.join('.')
 }

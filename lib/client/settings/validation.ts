@@ -69,7 +69,11 @@ function wordsAsNumbers(all: Part[], output: unknown, given: MergedSources, sche
     return isWord && numberIn(valueAt(output, path)) === Number(value)
   })
   const trial = tried(words, Object(0), given, schema)
-  return trial.parts.filter(([path]) => numberIn(valueAt(trial.output, path)) === 0)
+  const coerced = trial.parts.filter(([path]) => numberIn(valueAt(trial.output, path)) === 0)
+  // A fallback of 0 takes any value, and is meant to.
+  const zeros = coerced.filter(([, { value }]) => value !== true)
+  const withFallback = new Set(tried(zeros, NONSENSE, given, schema).parts)
+  return coerced.filter(part => !withFallback.has(part))
 }
 
 function numberIn(value: unknown): number | undefined {

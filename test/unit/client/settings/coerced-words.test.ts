@@ -51,6 +51,11 @@ describe('a word under a coercion', () => {
     expect((await open(schema, variables)).value).to.deep.equal(expected)
   })
 
+  it('may get a fallback of 0', async () => {
+    w.ensemble.create('/config/limit', 'null')
+    expect((await open(z.object({ limit: z.number().catch(0) }), {})).value).to.deep.equal({ limit: 0 })
+  })
+
   it('is refused as a number, in a variable and in a znode', async () => {
     const schema = z.object({ limit: z.coerce.number().default(100) })
     for (const text of ['off', 'null', 'yes']) {

@@ -31,6 +31,15 @@ describe('a name in secrets', () => {
     expect(w.channel.warnings).to.deep.equal([])
   })
 
+  it('may be missing in its section, beside a setting of that name elsewhere', async () => {
+    const store = z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal('memory') }),
+      z.object({ kind: z.literal('postgres'), url: z.string() }),
+    ])
+    const schema = z.object({ url: z.string(), store })
+    await open({ schema, defaults: { url: 'a', store: { kind: 'memory' } } }, 'store.url')
+  })
+
   it('may belong to another case of a union', async () => {
     const schema = z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('none') }),
