@@ -3,18 +3,33 @@
  * function's own, outside its view. Any other read of the process counts too, because they cannot be told apart.
  */
 
-/** The first state in which each copy was read, from the start of one function until the start of the next. */
+interface Reads {
+  /** The state of the copy at the first of them. */
+  readonly state: unknown
+  /** Undefined stands for all keys. */
+  keys: Set<string> | undefined
+}
+
+/** The reads of each copy, from the start of one function until the start of the next. */
 interface Period {
-  readonly states: Map<object, unknown>
+  readonly reads: Map<object, Reads>
   next?: Period
 }
+
+/** Bounds the memory while a function hangs. */
+const KEYS_MAX = 10_000
 
 let running = 0
 /** Undefined while no function runs, so that no old state is kept. */
 let present: Period | undefined
 
-export function noteRead(copy: { peek(): unknown }): void {
-  if (present !== undefined && !present.states.has(copy)) present.states.set(copy, copy.peek())
+/** @param key undefined for a read of the whole copy */
+export function noteRead(copy: { peek(): unknown }, key: string | undefined): void {
+  if (present === undefined) return
+  if (!present.reads.has(copy)) present.reads.set(copy, { state: copy.peek(), keys: new Set() })
+  const reads = present.reads.get(copy)!
+  if (key === undefined || reads.keys?.size === KEYS_MAX) reads.keys = undefined
+  else reads.keys?.add(key)
 }
 
 /** The reads during one run of a function. */
@@ -22,17 +37,19 @@ export class OuterReads {
   readonly #first: Period
 
   constructor() {
-    this.#first = present?.states.size === 0 ? present : { states: new Map() }
+    this.#first = present?.reads.size === 0 ? present : { reads: new Map() }
     if (present !== undefined && present !== this.#first) present.next = this.#first
     present = this.#first
     running++
   }
 
-  /** Undefined if the copy has not been read. */
-  firstOf<State>(copy: { peek(): State }): State | undefined {
-    let period: Period | undefined = this.#first
-    while (period !== undefined && !period.states.has(copy)) period = period.next
-    return period?.states.get(copy) as State | undefined
+  /** Undefined if that key of the copy has not been read. */
+  firstOf<State>(copy: { peek(): State }, key: string): State | undefined {
+    for (let period: Period | undefined = this.#first; period !== undefined; period = period.next) {
+      const reads = period.reads.get(copy)
+      if (reads !== undefined && (reads.keys?.has(key) ?? true)) return reads.state as State
+    }
+    return undefined
   }
 
   /** Call it once. */

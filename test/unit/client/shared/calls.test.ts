@@ -349,12 +349,13 @@ describe('a shared map', () => {
     expect([map.get('a'), runs]).to.deep.equal([11, 2])
   })
 
-  it('runs a transaction once that has not read the map since it began', async () => {
+  it('runs a transaction once that has not read its key since it began', async () => {
     const [map, other] = [await open(), await sharedMap(world.zk, '/other')]
     let runs = 0
     map.get('a')
     await world.zk.transact(async view => {
       other.get('a')
+      map.get('b')
       if (runs++ === 0) await map.set('a', 10)
       map.in(view).set('a', 1)
     })
