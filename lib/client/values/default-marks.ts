@@ -1,6 +1,6 @@
 /**
  * Tells the defaults that a write has stored from the values that a program has chosen. Settings skip the former, which
- * would hide their own `defaults`. The mark is white space before the name of a field, so other readers of JSON ignore it.
+ * would hide their own `defaults`. The mark is white space before the name of a field, which other readers ignore.
  */
 import { isSame, partOf } from './differences.js'
 import { isPlainObject } from './frozen.js'

@@ -11,7 +11,7 @@ import { orderOf } from './item-order.js'
 
 const HIDDEN =
   'this change could lose or mix up stored items or fields that the schema hides. Change or move the objects ' +
-  'themselves, keep an id in each, or use set'
+  'themselves, keep an id in each, or use set without a get before it'
 
 export type Path = readonly unknown[]
 
