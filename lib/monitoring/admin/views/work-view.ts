@@ -41,7 +41,9 @@ export async function contentsOfQueue(
   const [entries, taken, delayed = 0, dead = 0] = stats.map(stat => stat?.numChildren)
   if (entries === undefined || taken === undefined) return undefined
   const delays = delayed > 0 && delayed <= LISTED_MAX ? await namesAt(reads, layout.delayed) : []
-  const upTo = { items: formatId(stats[0]!.pzxid), letters: formatId(stats[3]?.pzxid ?? 0n) }
+  // A put on a running item changes no child of `entries`. That item waits once it has lost its lock.
+  const [ofEntries, ofLocks] = [stats[0]!.pzxid, stats[1]!.pzxid]
+  const upTo = { items: formatId(ofEntries > ofLocks ? ofEntries : ofLocks), letters: formatId(stats[3]?.pzxid ?? 0n) }
   const [delayEnds, pausedAt] = [delays.map(endOfDelay), stats[4]?.ctime]
   return { entries, taken, delayed, dead, delayEnds, pausedAt, upTo, oldest: Number.POSITIVE_INFINITY }
 }
