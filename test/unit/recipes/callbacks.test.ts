@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { lastValueFrom, type Observable } from 'rxjs'
 import { discoverer } from '../../../lib/fleet/join/discovery.js'
-import { type Client, json, type Logger, makeCodec, op, Peer, settings } from '../../../lib/index.js'
+import { type Client, json, type Logger, makeCodec, op, Peer, settings, sharedMap } from '../../../lib/index.js'
 import { logLine } from '../../../lib/platform/logger.js'
 import { aborted } from '../../../lib/platform/waits.js'
 import {
@@ -103,6 +103,9 @@ const ofClients: Record<string, Place> = {
       return settings(zk, '/a', { schema: { '~standard': { version: 1, vendor: 'test', validate } } })
     },
   },
+  '`expiresAt`': {
+    pass: probe => sharedMap(zk, '/map', { expiresAt: probe as () => undefined }).then(map => map.set('a', 1)),
+  },
   '`select`': { pass: async probe => lastValueFrom((await settings(zk, '/a', { defaults: { n: 0 } })).select(probe)) },
   'a subscriber': {
     isUncaught: true,
@@ -172,9 +175,11 @@ const ofClients: Record<string, Place> = {
 const ofPeers: Record<string, Place> = {
   '`logger`': {
     pass: probe =>
-      withPeer({ logger: { ...logger, warn: probe } }, async client =>
-        settings(client, '/a', { defaults: {}, secrets: ['misspelt'] }),
-      ),
+      withPeer({ logger: { ...logger, warn: probe } }, async client => {
+        const queue = new Queue(client, '/queue')
+        await queue.put(undefined)
+        await (await queue.take()).fail('a dead letter is logged')
+      }),
   },
   '`audit`': { pass: audit => withPeer({ audit }, client => client.addAuth('digest', 'ada:secret')), isAsync: true },
   '`authSchemes`': {
@@ -238,7 +243,8 @@ describe("R7: the application's callbacks", function () {
       expect([...seen]).to.deep.equal(['own'])
     })
 
-    if (!isUncaught && name !== '`logger`')
+    // An error of `expiresAt` may quote an entry, so only its name is reported.
+    if (!isUncaught && name !== '`logger`' && name !== '`expiresAt`')
       it(`${name} has its error reported with code and stack, and not at each call`, async () => {
         await exercise(name, isAsync ? async () => buggy() : buggy)
         const reports = linesWith('E_CUSTOMER')

@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { throwError } from 'rxjs'
 import type { CreateStep } from '../../../lib/client/calls/transaction.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { text } from '../../../lib/client/values/codec.js'
 import { type Client, ZooKeeperError } from '../../../lib/index.js'
 import { Lock, lead, ReadWriteLock, Semaphore, type WaitOptions } from '../../../lib/recipes/index.js'
@@ -76,6 +77,7 @@ describe('a wait for a lease', () => {
         return (await multi(steps)).map(made => made && { ...made, stat: { ...made.stat, ephemeralOwner: 0n } })
       }
       Object.assign(zk, { withCodec: () => Object.assign(inText, { multi: ownerless }) })
+      Object.assign(internalsOf(zk), { withoutStoreWait: () => zk })
       const error = await ensemble.run(use(zk, '/r', done, { timeout: 5_000 }).catch(error => error))
       expect(error).to.include({ code: 'OPERATION_TIMEOUT' }).and.have.nested.property('cause.code', 'NO_NODE')
       expect(writes).to.be.below(15)
