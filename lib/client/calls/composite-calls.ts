@@ -14,9 +14,8 @@ import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
-import { createWithParents, finalPath, upserts } from './missing-znodes.js'
+import { createWithParents, finalPath, upsert, upserts } from './missing-znodes.js'
 import type { Bytes, Fallback, Requests } from './requests.js'
-import { upsert } from './upserts.js'
 
 const DELETES_AT_ONCE = 100
 

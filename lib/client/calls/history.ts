@@ -9,10 +9,11 @@ import { withJsonForm } from '../../model/json-form.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import { parentOf } from '../../model/tree/path.js'
 import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/znode.js'
-import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
+import { formatZxid, isAfter, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import {
   type ChannelHistory,
   HISTORY_LIMIT_MAX,
+  type PastChange,
   type PastZnode,
   type ZnodeDifference,
 } from '../channel/znode-history.js'
@@ -20,7 +21,6 @@ import type { CallScope } from '../session/session-types.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import { type Codec, tryDecode } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
-import { deletedBelow } from './recursive-delete.js'
 import type { Requests } from './requests.js'
 import type { CreateStepOptions } from './transaction.js'
 
@@ -302,4 +302,39 @@ function checkedZxid(call: string, zxid: bigint): Zxid {
   if (typeof zxid !== 'bigint' || zxid < 0n || zxid > ZXID_MAX)
     throw badArguments(`${call}: a zxid is a bigint, such as the mzxid of a Stat`)
   return zxidFromBigint(zxid)
+}
+
+/** After a longer pause, a delete counts as a separate change. */
+const PAUSE_MS_MAX = 10_000
+
+/**
+ * The deletes of persistent descendants that led to the delete of `root` at `zxid`, parents first.
+ * In the history, a recursive delete is a run of single deletes by one session.
+ */
+async function deletedBelow(history: ChannelHistory, root: string, zxid: Zxid): Promise<PastChange[]> {
+  for (let limit = 10; limit <= HISTORY_LIMIT_MAX; limit *= 10) {
+    const changes = await history.changes(root, limit, true)
+    const { deletes, isWhole } = runOf(changes.filter(each => !isAfter(each.zxid, zxid)))
+    if (isWhole || changes.length < limit) return deletes
+  }
+  const why = `the delete of ${root} is not within its last ${HISTORY_LIMIT_MAX} changes. Use restoreAt or a backup`
+  throw new ZooKeeperError('DATA_TOO_LARGE', why, { path: root })
+}
+
+function runOf([last, ...earlier]: readonly PastChange[]): { deletes: PastChange[]; isWhole: boolean } {
+  const deletes: PastChange[] = []
+  if (last === undefined) return { deletes, isWhole: false }
+  const paths = new Set([last.path])
+  let { session, time } = last
+  for (const each of earlier) {
+    session ??= each.session
+    // The leader may delete a container as soon as it is empty.
+    const isOwn = each.session === undefined ? each.before?.owner === CONTAINER_SENTINEL : each.session === session
+    if (time - each.time > PAUSE_MS_MAX || (isOwn && each.after)) return { deletes, isWhole: true }
+    if (!isOwn || paths.has(each.path) || !paths.has(parentOf(each.path))) continue
+    time = each.time
+    paths.add(each.path)
+    if (sessionOf(each.before?.owner) === undefined) deletes.push(each)
+  }
+  return { deletes, isWhole: false }
 }
