@@ -37,6 +37,12 @@ export interface BulkOptions extends WaitOptions {
 
 type Steps = MultiOp<Uint8Array>[]
 
+interface Listing {
+  readonly ids: string[]
+  readonly limit: number
+  readonly upTo: bigint
+}
+
 /** What a call does to all items. */
 interface Change {
   /** When the item got into the state that the call changes. Undefined if it is in another one. */
@@ -115,11 +121,20 @@ export async function cancel(context: QueueContext, hash: string, signal: AbortS
   }
 }
 
-export async function purge(context: QueueContext, options: BulkOptions, signal: AbortSignal): Promise<number> {
+/** @param listed is called once later puts are safe from this call */
+export async function purge(
+  context: QueueContext,
+  options: BulkOptions,
+  signal: AbortSignal,
+  listed: () => void,
+): Promise<number> {
   const { layout, folders } = context
+  // A put on a running item changes neither folder. But that item waits only after it has lost its lock.
+  const listing = await listItems('purge', context, [layout.entries, layout.taken], options, signal)
+  listed()
   // The workers begin at the other end.
-  const ids = (await listItems('purge', context, layout.entries, options, signal)).reverse()
-  return changeAll(context, ids, options, signal, {
+  listing.ids.reverse()
+  return changeAll(context, listing, signal, {
     since: ({ status, pointer, entry }) =>
       status === 'waiting' || status === 'delayed' ? (pointer?.stat.mzxid ?? entry!.czxid) : undefined,
     bytesOf: ({ id }, bytesOfStep) => (hashOf(id) === undefined ? 4 : 7) * bytesOfStep,
@@ -132,8 +147,8 @@ export async function purge(context: QueueContext, options: BulkOptions, signal:
 }
 
 export async function putBackAll(context: QueueContext, options: BulkOptions, signal: AbortSignal): Promise<number> {
-  const ids = await listItems('putBackAll', context, context.layout.dead, options, signal)
-  return changeAll(context, ids, options, signal, {
+  const listing = await listItems('putBackAll', context, [context.layout.dead], options, signal)
+  return changeAll(context, listing, signal, {
     since: ({ hasLetter, lock }) => (hasLetter ? (lock?.czxid ?? 0n) : undefined),
     bytesOf: ({ id, entry }, bytesOfStep) =>
       (hashOf(id) === undefined ? 4 : 8) * bytesOfStep + (entry?.dataLength ?? 0),
@@ -141,24 +156,31 @@ export async function putBackAll(context: QueueContext, options: BulkOptions, si
   })
 }
 
+/** Lists the first folder. What has come after the last change of the folders' children counts as later. */
 async function listItems(
   call: string,
   context: QueueContext,
-  folder: string,
-  { limit = 0, upTo = 0n }: BulkOptions,
+  folders: readonly [string, ...string[]],
+  { limit = Number.MAX_SAFE_INTEGER, upTo }: BulkOptions,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Listing> {
+  const { zk } = context
   if (!isWhole(limit, 0, Number.MAX_SAFE_INTEGER)) throw badArguments(`${call}: limit must be a whole number from 0`)
-  if (typeof upTo !== 'bigint') throw badArguments(`${call}: upTo must be a zxid, which is a bigint`)
+  if (upTo !== undefined && typeof upTo !== 'bigint')
+    throw badArguments(`${call}: upTo must be a zxid, which is a bigint`)
   await sync(context, signal)
-  return (await childrenOf(context.zk, folder, signal)).sort(compareEntries)
+  const [stats, ids] = await Promise.all([
+    answered(internalsOf(zk), signal, () => Promise.all(folders.map(folder => zk.exists(folder, { signal })))),
+    childrenOf(zk, folders[0], signal),
+  ])
+  const last = stats.reduce((most, stat) => (stat && stat.pzxid > most ? stat.pzxid : most), 0n)
+  return { ids: ids.sort(compareEntries), limit, upTo: upTo !== undefined && upTo < last ? upTo : last }
 }
 
 /** Resolves with the number of changed items. An error after the first change has the outcome `unknown`. */
 async function changeAll(
   context: QueueContext,
-  ids: readonly string[],
-  { limit = Number.POSITIVE_INFINITY, upTo }: BulkOptions,
+  { ids, limit, upTo }: Listing,
   signal: AbortSignal,
   change: Change,
 ): Promise<number> {
@@ -178,15 +200,13 @@ async function changeAll(
     return (await Promise.all(writes)).find(Boolean)
   }
 
+  const fits = (item: ItemState): boolean => {
+    const since = change.since(item)
+    return since !== undefined && since <= upTo
+  }
+
   const round = async (some: readonly string[]): Promise<void> => {
     const retry = new Retry(internals, signal)
-    /** A put that replaces an item after its first read counts as a later one. */
-    const first = new Map<string, bigint>()
-    const fits = (item: ItemState): boolean => {
-      const since = change.since(item)
-      if (since !== undefined && !first.has(item.id)) first.set(item.id, since)
-      return since !== undefined && since <= (upTo ?? first.get(item.id)!)
-    }
     for (let left = some, splits = 0; left.length > 0 && changed.size < limit; splits++) {
       const items = (await readStates(context, left, signal, delays)).filter(fits)
       const bytes = stepBytes(zk, layout.root, folders.lastAcl)

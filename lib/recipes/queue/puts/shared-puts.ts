@@ -44,6 +44,8 @@ export class SharedPuts<T> {
   /** The calls that have no result, and no write of their own. */
   readonly #waiting = new WaitingPuts<PutCall<T>>()
   #waitsForRoom = false
+  /** Resolves when the last put that is held back has joined the others. */
+  #held: Promise<void> | undefined
 
   constructor(context: QueueContext, sizeMax: number) {
     this.#context = context
@@ -54,8 +56,16 @@ export class SharedPuts<T> {
     })
   }
 
-  /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */
-  put(values: readonly T[], { priority, delay, hash }: PutTerms, signal: AbortSignal): Promise<void> {
+  /**
+   * Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`.
+   * @param earlier other calls that must end first. Later puts wait too, to keep their order.
+   */
+  put(
+    values: readonly T[],
+    { priority, delay, hash }: PutTerms,
+    signal: AbortSignal,
+    earlier: Promise<unknown> | undefined,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       const unlisten = onAbort(signal, () => {
         this.#remove(call)
@@ -75,10 +85,19 @@ export class SharedPuts<T> {
         resolve,
         unlisten,
       }
-      this.#waiting.add(call)
-      this.#commits.add(call)
-      if (this.#waitsForRoom) endIfWithoutWait(signal)
+      if (earlier === undefined && this.#held === undefined) return this.#add(call)
+      const held = Promise.all([earlier, this.#held]).then(() => {
+        if (this.#held === held) this.#held = undefined
+        if (!signal.aborted) this.#add(call)
+      })
+      this.#held = held
     })
+  }
+
+  #add(call: PutCall<T>): void {
+    this.#waiting.add(call)
+    this.#commits.add(call)
+    if (this.#waitsForRoom) endIfWithoutWait(call.signal)
   }
 
   /** Ends when these calls have their results. Later calls may join its writes. */

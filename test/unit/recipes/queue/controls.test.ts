@@ -41,6 +41,50 @@ describe('the controls of a queue', () => {
     }
   })
 
+  it('K22: purges an item that got a value while it ran, once its worker has ended', async () => {
+    const worker = await open()
+    await queue.put('old', { key: 'a' })
+    await new Queue(worker, '/q').take()
+    await queue.put('new', { key: 'a' })
+    await worker.close()
+    expect([await queue.status('a'), await queue.purge(), await queue.size()]).to.deep.equal(['waiting', 1, 0])
+  })
+
+  it('follow the order of their calls, also if those are not awaited', async () => {
+    const other = new Queue(zk.chroot('/q'), '/', { sizeMax: 40_000 })
+    await Promise.all([queue.pause(), other.resume()])
+    expect(await queue.isPaused()).to.equal(false)
+    const [a, b] = [{ key: 'a' }, { key: 'b' }]
+    const cancels = [
+      queue.put(1, a),
+      other.cancel('a'),
+      queue.put(2, b),
+      queue.cancel('b'),
+      queue.put(3, b),
+      queue.put(4),
+    ]
+    expect((await Promise.all(cancels)).filter(Boolean)).to.deep.equal([true, true])
+    expect([(await queue.take()).value, (await queue.take()).value, await queue.size()]).to.deep.equal([3, 4, 2])
+    await Promise.all([queue.put(5), queue.put(6, a), other.purge(), queue.put(7, a), queue.put(8)])
+    expect([(await queue.take()).value, (await queue.take()).value, await queue.size()]).to.deep.equal([7, 8, 4])
+  })
+
+  it('keep their order and their limits while they wait for each other', async () => {
+    const stop = new AbortController()
+    const value = ['at the call']
+    const calls = Promise.all([
+      queue.put(1, { key: 'a' }),
+      refused(queue.purge({ signal: stop.signal }), 'ABORTED', 'not-applied'),
+      queue.cancel('a'),
+      refused(queue.put(2, { key: 'a', signal: stop.signal }), 'ABORTED', 'not-applied'),
+      queue.put(value),
+    ])
+    value.pop()
+    stop.abort()
+    await calls
+    expect([(await queue.take()).value, await queue.size()]).to.deep.equal([['at the call'], 1])
+  })
+
   it('K22: puts back no letter that has died after the confirmation', async () => {
     await queue.putAll(upTo(3))
     for (const _ of upTo(2)) await (await queue.take()).fail('no')
