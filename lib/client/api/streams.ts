@@ -85,13 +85,12 @@ export interface ClientStreams<T> {
    *
    * - Values are frozen, and shared by all mirrors of the process. Only a `Uint8Array` cannot be frozen: do not change
    *   one.
-   * - After its end a mirror keeps its last values and is `stale`. With `onExpiry: 'renew'` it outlives its sessions.
-   *   After an expiry, `health()` has the warning `settings-ended` until the mirror or the client is closed.
+   * - After `close()` it keeps its last values and is `stale`. With `onExpiry: 'renew'` it outlives its sessions.
+   *   Otherwise its reads throw after an expiry, and `health()` has the warning `settings-ended` until it is closed.
    * - It has the znodes that the client may read, also by an earlier or later `addAuth`.
    * - While an ACL hides `path` itself, the log has a warning. The mirror follows what it may still read. It keeps the
    *   last values of the rest, and is then `stale`.
-   * - If it has never read a znode because of an ACL, it is `loading`. With `wait: true`, here or for `start()`, the
-   *   call times out with NO_AUTH.
+   * - If it has never read a znode because of an ACL, the call times out with NO_AUTH. Under `start()` it waits.
    *
    * @example
    * const config = await zk.mirror('/config', { codec: json })

@@ -92,8 +92,8 @@ export interface ClientWrites<T> {
    * Rejects with NO_NODE, DATA_TOO_LARGE, CODEC_ERROR, INVALID_DATA.
    *
    * - A znode that was deleted and created again counts as changed. Apache ZooKeeper compares only the version.
-   * - A result of undefined clears the value. If `change` takes the value, the client warns once. If it has also
-   *   changed that value, and the codec's schema refuses undefined, the call rejects with INVALID_DATA.
+   * - It rejects with BAD_ARGUMENTS if `change` returns nothing for an existing value, or changes its argument and
+   *   returns a number or a part of it. An update that changes nothing writes nothing.
    * - An asynchronous `change` keeps its turn for 100 ms. Then the next update begins, and the slow one may run again.
    * - Updates at different peers compete. After two losses they queue, and a slow one keeps its turn for 400 ms.
    *   If that was too short, its next turn lasts up to 2 s. On Apache ZooKeeper, the loser waits a random time instead.
@@ -138,8 +138,8 @@ export interface ClientWrites<T> {
    * Rejects with BAD_VERSION after `attemptsMax` runs (100), and with the codes of `multi`.
    *
    * - A znode that was deleted and created again counts as changed. Changes of ACLs and TTLs do not count.
-   * - A read that the function has not awaited, as in `forEach(async …)`, belongs to the transaction. So do the writes
-   *   that follow it, and the client warns once.
+   * - If the function returns while other code still uses its view, a transaction with writes rejects with
+   *   `BAD_ARGUMENTS`. A read that nothing waits for does not count.
    * - Calls that compete for a znode take turns, as those of `update` do. Waiting uses up no attempt.
    * - `set` and `delete` take a `version`. If the znode has another one, `transact` rejects with `BAD_VERSION`.
    * - If the function throws, its reads are checked too. "Sold out" is never the answer of a replica that lags behind.

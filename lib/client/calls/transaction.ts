@@ -135,7 +135,7 @@ export const op = Object.freeze({
   getChildren: readStep('getChildren') as (path: string) => GetChildrenStep,
 })
 
-/** A read step has no options. It keeps those that it is given, so that `multiRead` can warn of them. */
+/** A read step has no options. It keeps those that it is given, so that `multiRead` can refuse them. */
 function readStep(kind: ReadOp['kind']): (path: string, ignored?: unknown) => ReadOp {
   return (path, ignored) => (typeof ignored === 'object' ? { kind, path, ignored } : { kind, path })
 }

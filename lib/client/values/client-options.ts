@@ -98,8 +98,7 @@ export interface ClientOptions<T = Uint8Array> {
 /**
  * Options of every call.
  *
- * Most calls refuse an unknown option with BAD_ARGUMENTS, and also `timeout: 0`, which only recipes take. State
- * streams, the read steps of `op`, the reads of a transaction and `new Group` log one warning instead.
+ * Calls refuse an unknown option with BAD_ARGUMENTS, and also `timeout: 0`, which only recipes take.
  */
 export interface CallOptions {
   /** Aborts the call, which rejects with ABORTED at once. */
