@@ -372,8 +372,8 @@ export class OpenedPeer extends PeerClass {
    */
   close(): Promise<void>
   close(options?: CallOptions): Promise<void> {
-    const { clock, logger } = this.#options
-    const limits = limitsIn(logger, 'peer.close', options)
+    const { clock } = this.#options
+    const limits = limitsIn('peer.close', options)
     const over = clock.waiting?.()
     const closing = over === undefined ? this.#peer.close() : this.#peer.close().finally(over)
     return limits ? awaitClosing(clock, `closing peer ${this.id}`, closing, limits) : closing

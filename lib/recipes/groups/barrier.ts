@@ -9,7 +9,7 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import type { ExistsState } from '../../client/streams/streams.js'
 import { hasCode } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { warnOfIgnored } from '../../platform/ignored-options.js'
+import { refuseUnknown } from '../../platform/ignored-options.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.js'
 import { stateWhere, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
@@ -37,7 +37,7 @@ export class Barrier {
     this.#acl = aclOption(`Barrier ${path}`, options ?? {})
     this.#zk = zk
     this.#internals = internalsOf(zk)
-    warnOfIgnored(this.#internals, 'Barrier', options, OPTIONS)
+    refuseUnknown('Barrier', options, OPTIONS)
   }
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */

@@ -5,14 +5,14 @@
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { json, raw } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { limitsIn, warnOfIgnored } from '../../platform/ignored-options.js'
+import { limitsIn, refuseUnknown } from '../../platform/ignored-options.js'
 import {
   type AclOptions,
   aclOption,
@@ -119,7 +119,7 @@ export class Group<T = unknown> {
   /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
   constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Group', path)
-    warnOfIgnored(internalsOf(zk), 'Group', options, OPTIONS)
+    refuseUnknown('Group', options, OPTIONS)
     this.#acl = aclOption(`Group ${path}`, options ?? {})
     this.#zk = zk
   }
@@ -171,7 +171,7 @@ export class Group<T = unknown> {
       node.close().catch(() => undefined)
       throw error
     }
-    return new Membership(name, node, profile, internals)
+    return new Membership(name, node, profile)
   }
 
   /**
@@ -207,17 +207,10 @@ export class Membership<T> implements AsyncDisposable {
   /** The name that other members see. */
   readonly name: string
   readonly #node: PersistentNode<MemberProfile<T>>
-  readonly #internals: ClientInternals
   #profile: MemberProfile<T>
 
   /** @internal Use `Group.join`. */
-  constructor(
-    name: string,
-    node: PersistentNode<MemberProfile<T>>,
-    profile: MemberProfile<T>,
-    internals: ClientInternals,
-  ) {
-    this.#internals = internals
+  constructor(name: string, node: PersistentNode<MemberProfile<T>>, profile: MemberProfile<T>) {
     this.name = name
     this.#node = node
     this.#profile = profile
@@ -236,7 +229,7 @@ export class Membership<T> implements AsyncDisposable {
     const next = checkedProfile({ ...former, ...changes }, this.#node.path)
     this.#profile = next
     try {
-      await this.#node.set(next, limitsIn(this.#internals, 'Membership.update', options) ?? {})
+      await this.#node.set(next, limitsIn('Membership.update', options) ?? {})
     } catch (error) {
       const continues =
         (hasCode(error, 'OPERATION_TIMEOUT') || hasCode(error, 'ABORTED')) &&
@@ -260,7 +253,7 @@ export class Membership<T> implements AsyncDisposable {
    * @example await me.leave({ timeout: 1_000 })
    */
   leave(options?: WaitOptions): Promise<void> {
-    return this.#node.close(limitsIn(this.#internals, 'Membership.leave', options))
+    return this.#node.close(limitsIn('Membership.leave', options))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

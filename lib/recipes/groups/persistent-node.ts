@@ -152,7 +152,7 @@ export class PersistentNode<T> implements AsyncDisposable {
       this.#wake()
       return this.#change.done
     }
-    const limits = limitsIn(this.#internals, 'PersistentNode.set', options)
+    const limits = limitsIn('PersistentNode.set', options)
     if (limits === undefined) return write().catch(rethrowWithCallers)
     return awaitWithin(this.#internals, `setting ${this.path}`, limits, write)
   }
@@ -167,7 +167,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   close(options?: WaitOptions): Promise<void> {
     this.#closed ??= this.#leave()
     const closed = this.#closed
-    const limits = limitsIn(this.#internals, 'PersistentNode.close', options)
+    const limits = limitsIn('PersistentNode.close', options)
     if (limits === undefined) return closed
     // The call may end at a limit first. If the delete then fails, the znode goes with the session.
     closed.catch(() => undefined)
