@@ -6,14 +6,17 @@ import { expect } from 'chai'
 import { FileStore } from '../../../lib/store/file/file-store.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
-const OPERATIONS = ['open', 'link', 'mkdir', 'readdir', 'readFile', 'rename', 'rm', 'rmdir'] as const
+const OPERATIONS = ['open', 'link', 'mkdir', 'readdir', 'readFile', 'rename', 'rm', 'rmdir', 'unlink'] as const
 const signal = new AbortController().signal
 const gates = new AsyncLocalStorage<() => Promise<void> | undefined>()
+/** Keeps a call that is never thawed, or the garbage collector would close its files. */
+const thaws: (() => void)[] = []
 
 /** Starts the work, and resolves when it is frozen before operation number `step`, or has ended. */
 async function freeze<T>(step: number, work: () => Promise<T>) {
   let [thaw, frozen] = [() => {}, (_: boolean) => {}]
   const thawed = new Promise<void>(resolve => (thaw = resolve))
+  thaws.push(thaw)
   const reached = new Promise<boolean>(resolve => (frozen = resolve))
   const gate = () => {
     if (step-- > 0) return undefined
@@ -98,6 +101,57 @@ describe('the store at file://, with a frozen process', function () {
       return isFrozen
     })
   }
+
+  /** A process that has replaced the object twice, so that its next write takes the short way. */
+  async function steadyWriter() {
+    const store = new FileStore(folder)
+    let version = await write('first')
+    const next = async (text: string) => (version = await store.write('a', Buffer.from(text), version, signal))
+    for (const text of ['second', 'third']) await next(text)
+    await store.close()
+    return { store, next, version }
+  }
+
+  atEachStep('lets one of two win if the frozen one has written last, however many writes follow', async step => {
+    const { next, version } = await steadyWriter()
+    const frozen = await freeze(step, () => next('frozen'))
+    const hasOtherWon = (await write('other', version)) !== undefined
+    expect(await text()).to.equal(hasOtherWon ? 'other' : 'frozen')
+    for (const later of ['fourth', 'fifth']) await replace(later)
+    expect((await frozen.finish()) !== undefined, `step ${step}`).to.equal(!hasOtherWon)
+    expect(await text()).to.equal('fifth')
+    return frozen.isFrozen
+  })
+
+  atEachStep('gives a frozen writer no number that a steady one has freed', async step => {
+    const { store, next, version } = await steadyWriter()
+    const frozen = await freeze(step, () => write('frozen', version))
+    const hasOtherWon = (await next('other')) !== undefined
+    if (hasOtherWon) for (const later of ['fourth', 'fifth']) await next(later)
+    await store.close()
+    expect((await frozen.finish()) !== undefined, `step ${step}`).to.equal(!hasOtherWon)
+    expect(await text()).to.equal(hasOtherWon ? 'fifth' : 'frozen')
+    return frozen.isFrozen
+  })
+
+  it('refuses the last writer after the writes of another process', async () => {
+    folder = testFolder()
+    const { next } = await steadyWriter()
+    for (const later of ['fourth', 'fifth']) await replace(later)
+    expect([await next('stale'), await text()]).to.eql([undefined, 'fifth'])
+  })
+
+  it('makes few calls for a write in a row, and leaves one file', async () => {
+    folder = testFolder()
+    const { store, next } = await steadyWriter()
+    let calls = 0
+    await gates.run(
+      () => void calls++,
+      () => next('counted').then(() => store.close()),
+    )
+    expect(calls).to.be.at.most(7)
+    expect(await fs.readdir(`${folder}/a.object`)).to.have.length(1)
+  })
 
   atEachStep('gives a frozen reader a value that the object had meanwhile', async step => {
     await write('first')

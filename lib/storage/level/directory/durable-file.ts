@@ -1,6 +1,6 @@
 /** File helpers of the store. Where content and directory entry are synced, a file survives a power cut (D5). */
 import { fdatasync, fsync } from 'node:fs'
-import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises'
+import { type FileHandle, open, readdir, rename, rm, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { inheritOwner } from './file-owner.js'
@@ -37,7 +37,7 @@ export function renameEntry(from: string, to: string): Promise<void> {
 
 /** Deletes a file, and on Windows waits for readers. A no-op if there is none. */
 export function removeFile(file: string): Promise<void> {
-  return retryWhileInUse(() => rm(file, { force: true }))
+  return retryWhileInUse(() => unlink(file).catch(unlessMissing))
 }
 
 /** Like `removeFile`, for a directory with its contents. */
@@ -76,9 +76,14 @@ export function writeDurably(file: string, content: Uint8Array): Promise<void> {
   })
 }
 
+/** For `syncFile`. Undefined on Windows, which cannot open a directory; NTFS journals its entries. */
+export async function openDirectory(directory: string): Promise<FileHandle | undefined> {
+  return process.platform === 'win32' ? undefined : open(directory, 'r')
+}
+
 export async function syncDirectory(directory: string): Promise<void> {
-  // Windows cannot open a directory; NTFS journals its entries.
-  if (process.platform !== 'win32') await withFile(directory, 'r', syncFile)
+  const handle = await openDirectory(directory)
+  if (handle !== undefined) await syncFile(handle).finally(() => handle.close())
 }
 
 export async function hasEntry(directory: string, name: string): Promise<boolean> {

@@ -288,7 +288,7 @@ async function beforeEachMove(
   before: (call: string, names: readonly unknown[]) => Promise<void>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const watched = ['rename', 'rm', 'mkdir', 'open'] as const
+  const watched = ['rename', 'rm', 'unlink', 'mkdir', 'open'] as const
   const originals = watched.map(name => fs[name] as Pass)
   let busy = false
   for (const [at, name] of watched.entries()) {

@@ -127,7 +127,7 @@ describe('the store on other systems', () => {
       expect(await values()).to.deep.equal(['new'])
     })
 
-    for (const call of ['rename', 'rm'] as const) {
+    for (const call of ['rename', 'rm', 'unlink'] as const) {
       it(`repeats ${call} while a virus scanner has the file open`, async () => {
         const original = fs.promises[call] as Pass
         let calls = 0

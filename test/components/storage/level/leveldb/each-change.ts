@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { type Pass, watchingWrites } from '../../../../support/peers/data-dir.js'
 
-const CALLS = ['mkdir', 'rename', 'rm', 'open', 'writeFile', 'link', 'copyFile'] as const
+const CALLS = ['mkdir', 'rename', 'rm', 'unlink', 'open', 'writeFile', 'link', 'copyFile'] as const
 
 /** Calls `seen` before each call of the store that may change the directory, and before each write of LevelDB. */
 export async function beforeEachChange(seen: () => Promise<unknown>, work: () => Promise<unknown>): Promise<void> {
