@@ -8,7 +8,7 @@ import { ACCOUNT_FOLDER, ApiServer, findAccess } from './api-server.js'
 import { ownContainer, PodProcesses } from './pod-processes.js'
 
 interface ConfigMap {
-  readonly metadata: { readonly resourceVersion: string; readonly labels?: object }
+  readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly labels?: object }
   readonly binaryData?: { readonly data?: string }
 }
 
@@ -24,6 +24,8 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
     const answer = await api.send<ConfigMap>('GET', pathOf(name), { expected: ['NotFound'], signal })
     return answer.refusal === undefined ? answer.object : undefined
   }
+  /** The answer to the last PUT, without our data. A version has one content, so the next PUT needs no GET. */
+  let replaced: ConfigMap | undefined
   return {
     maxBytes: 1024 * 1024,
     processes: access.token === undefined ? undefined : new PodProcesses(api, ownContainer(access.token, env)),
@@ -37,7 +39,9 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
 
     async write(name, data, resourceVersion, signal) {
       // PUT replaces the whole object, so it repeats what other tools have added. The Role does not allow PATCH.
-      const old = resourceVersion === undefined ? undefined : await get(name, signal)
+      const isKnown =
+        replaced?.metadata.name === fullName(name) && replaced.metadata.resourceVersion === resourceVersion
+      const old = resourceVersion === undefined ? undefined : isKnown ? replaced : await get(name, signal)
       const labels = { ...old?.metadata.labels, 'vivarium-store': storeName }
       const body = {
         ...old,
@@ -47,7 +51,10 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
       const answer = await (resourceVersion === undefined
         ? api.send<ConfigMap>('POST', 'configmaps', { body, expected: ['AlreadyExists'], signal })
         : api.send<ConfigMap>('PUT', pathOf(name), { body, expected: ['Conflict', 'NotFound'], signal }))
-      return answer.refusal === undefined ? answer.object.metadata.resourceVersion : undefined
+      if (answer.refusal !== undefined) return undefined
+      const { object } = answer
+      if (resourceVersion !== undefined) replaced = { ...object, binaryData: { ...object.binaryData, data: '' } }
+      return object.metadata.resourceVersion
     },
 
     async delete(name, signal) {

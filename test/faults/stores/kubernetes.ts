@@ -148,7 +148,15 @@ describe('the store at kubernetes://', () => {
     const before = await observer.write('shared', Buffer.from('old'), undefined, signal)
     await api.send('PATCH', path, { metadata, data: { note: 'kept' } })
     expect(await observer.write('shared', DATA, before, signal)).to.equal(undefined)
-    await observer.write('shared', DATA, (await observer.read('shared', signal))!.version, signal)
+    const own = await observer.write(
+      'shared',
+      Buffer.from('new'),
+      (await observer.read('shared', signal))!.version,
+      signal,
+    )
+    // This write takes the additions from the answer to the last one.
+    expect(await observer.write('shared', DATA, own, signal)).to.be.a('string')
+    expect(await observer.write('shared', Buffer.from('stale'), own, signal)).to.equal(undefined)
     const after = await api.send<{ metadata: object }>('GET', path)
     expect(after.metadata).to.deep.include(metadata)
     expect(after).to.deep.include({ data: { note: 'kept' }, binaryData: { data: DATA.toString('base64') } })
