@@ -101,6 +101,6 @@ async function inDefaultFolder(variables: Variables, { id: _, ...lone }: PeerOpt
   await prepareFolder(variables)
   const member = memberOptions(new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK }))
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
-  const options = { ...member.peer, ...lone, skipsEndedMembers: true }
+  const options = { ...member.peer, ...lone, isDefaultFolder: true }
   return { address: LOOPBACK, make: () => ({ ...options, transport: tcp(member.tcp) }) }
 }

@@ -52,6 +52,8 @@ export interface LeaderFacts extends SessionFacts, Pick<FleetRecord, 'keepsCopie
   readonly hasBackup: boolean
   readonly hasOutsiders: boolean
   readonly hasClientPort: boolean
+  /** See `StoreOptions`. */
+  readonly isDefaultFolder?: boolean | undefined
 }
 
 /** Older ones are forgotten. */
@@ -90,7 +92,8 @@ export function leaderContent(base: FleetRecord | undefined, facts: LeaderFacts)
     keepsCopies: facts.keepsCopies,
     replaceAfterMs: facts.replaceAfterMs,
     hasBackup: facts.hasBackup || base?.hasBackup,
-    hasClientPort: facts.hasClientPort || entries.some(listsClientPort) || base?.hasClientPort,
+    hasClientPort:
+      facts.hasClientPort || (!facts.isDefaultFolder && entries.some(listsClientPort)) || base?.hasClientPort,
     sessions: sessions.length > 0 ? sessions : undefined,
     retired: facts.hasOutsiders || undefined,
     // An operator has recovered the ensemble.

@@ -3,7 +3,7 @@ import { bootstrapIdOf, originOf, recoveriesOf, zxidIn } from '../../model/membe
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { LOSSES_MAX, type LossyRestore } from '../../model/messages/durability.js'
 import { earlier, ZERO } from '../../model/zxid.js'
-import { type RecordContent, waitsForStore } from './record.js'
+import { haveAllWaited, type RecordContent } from './record.js'
 
 /** A first start, and a restore by release 0.4, leave only `lossEpoch`. Anything before it may be lost. */
 function lossesIn({ losses = [], lossEpoch = 0, epoch }: RecordContent): readonly LossyRestore[] {
@@ -17,9 +17,7 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   const known = recoveriesOf(record.list)
   const recoveries = recoveriesOf(list).filter(id => !known.includes(id))
   if (recoveries.length === 0 || record.end?.by !== undefined) return lossesIn(record)
-  // A retired record may lack members.
-  const { retired, processes } = record
-  const hasWaited = !retired && processes.length > 0 && processes.every(({ process }) => waitsForStore(process))
+  const hasWaited = haveAllWaited(record)
   const loss = { kept: recoveries.map(zxidIn).reduce(earlier), epoch: list.version.epoch, at: Math.floor(wall) }
   const all: LossyRestore[] = [...lossesIn(record), hasWaited ? { ...loss, hasWaited } : loss]
   const merged = all.splice(0, Math.max(1, all.length - LOSSES_MAX + 1))

@@ -8,7 +8,7 @@ import type { EndEvidence } from '../../host/process-end.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { SIGN_OF_LIFE_MS } from '../../model/timing.js'
 import { named } from '../join/initial-voters.js'
-import { type FleetRecord, listsClientPort, partsOf, processIn } from './record.js'
+import { type FleetRecord, haveAllWaited, listsClientPort, partsOf, processIn } from './record.js'
 
 export interface ProcessReport {
   readonly end: EndEvidence
@@ -80,7 +80,7 @@ function waitsOf({ record, proofs, survivors }: ReplacementFacts, replaceAfterMs
   }
   const entries = entriesIn(list)
   // A record of release 0.4 has only the addresses.
-  const hasClientPort = record.hasClientPort || entries.some(listsClientPort)
+  const hasClientPort = record.hasClientPort || (!haveAllWaited(record) && entries.some(listsClientPort))
   const lost = entries.filter(({ incarnation }) => voters.includes(incarnation!) && !survivors.has(incarnation!))
   const onDisks = lost.filter(each => !each.volatile).map(each => each.address)
   return [

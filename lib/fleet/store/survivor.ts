@@ -20,7 +20,7 @@ import type { Recovery } from '../join/recovery/recovery.js'
 import { waitLog } from '../join/wait-log.js'
 import { EndedVoters, type Wait } from './ended-voters.js'
 import type { Found } from './fleet-store.js'
-import { type FleetRecord, relationOf } from './record.js'
+import { type FleetRecord, relationOf, whatIsLost } from './record.js'
 import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
 import { mayRecover } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
@@ -170,7 +170,7 @@ export class Survivor extends StoreTask {
     const written = await store.write(found, recoveredRecord(record, list, self.incarnation), signal)
     if (written === undefined) return false
     const fields = { kept: formatZxid(assessment.survivors[0]!.copy.zxid), without: assessment.loss.missing.join() }
-    host.logger.warn('the other voters have ended; recovering from this copy. Any later write is lost', fields)
+    host.logger.warn(`the other voters have ended; recovering from this copy. ${whatIsLost(record)}`, fields)
     await this.follow(written)
     return true
   }

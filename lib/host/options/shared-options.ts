@@ -18,7 +18,8 @@ const merged = {
   sessionTimeoutMaxMs: ({ protocol }) => protocol.sessionTimeoutMaxMs,
   sessionTimeoutMinMs: ({ protocol }) => protocol.sessionTimeoutMinMs,
   keepSessionTimeout: ({ protocol }) => protocol.keepSessionTimeout,
-  clientPort: ({ clientPort }) => clientPort !== undefined,
+  // The record of the default folder has such clients one by one.
+  clientPort: ({ clientPort, store }) => clientPort !== undefined && !store?.isDefaultFolder,
   storeBackupMs: ({ store }) => store?.backupMs,
 } satisfies Record<string, Read>
 

@@ -2,7 +2,9 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import { connect } from '../../../lib/index.js'
 import { builtFile, root } from '../../support/built.js'
+import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
@@ -72,6 +74,22 @@ describe('start() without variables', function () {
     expect(await once()).to.include('count: 3')
     cwd = first
     expect(await once()).to.include('count: 2')
+  })
+
+  it('starts again at once after a kill, unless a client of its client port may hold a lease', async () => {
+    const [port] = await freePorts(1)
+    const env = { VIVARIUM_CLIENT_PORT: `${port}`, VIVARIUM_LOG_LEVEL: 'info' }
+    const withPort = () => node([join(project, 'count.mjs'), 'stay'], env)
+    const first = withPort()
+    await countOf(first)
+    await first.kill()
+    const second = withPort()
+    expect(await countOf(second)).to.equal(2)
+    expect(second.lines.join()).to.include('Acknowledged writes are kept').and.not.include('leases')
+    await using client = await connect(`127.0.0.1:${port}`)
+    await client.create('/lease', undefined, { ephemeral: true })
+    await second.kill()
+    await withPort().line(/a client that is no member may still hold leases/)
   })
 
   it('makes no new secret for a store that has lost its own', async () => {

@@ -31,7 +31,7 @@ export const crashes: Story[] = [
         await fleet.settle('A6')
         fleet.hasHadEnsembles('A6', round)
       }
-      fleet.hasWarned('A6', /later write is lost/)
+      fleet.hasWarned('A6', /restoring the fleet.*Acknowledged writes are kept/)
     },
   })),
   ...[3, 5].map<Story>(size => ({
@@ -48,7 +48,7 @@ export const crashes: Story[] = [
       await fleet.takeWrites('A6', fleet.wanted, RESTORED_MS)
       await fleet.settle('A6')
       fleet.hasHadEnsembles('A6', 2)
-      fleet.hasWarned('A6', /later write is lost/)
+      fleet.hasWarned('A6', /recovering from this copy. Acknowledged writes are kept/)
       fleet.check('A6', survivors.some(({ errors }) => errors.length > 0) && 'a survivor had to start again')
     },
   })),
@@ -103,7 +103,7 @@ export const crashes: Story[] = [
       await memberWithoutCopy(fleet)
       await fleet.settle('A6')
       fleet.hasHadEnsembles('A6', 2)
-      fleet.hasWarned('A6', /later write is lost/)
+      fleet.hasWarned('A6', setting?.hasDisks ? /later write is lost/ : /Acknowledged writes are kept/)
     },
   })),
   ...[false, true].map<Story>(hasDisks => ({
