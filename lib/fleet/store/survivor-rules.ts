@@ -6,7 +6,7 @@ import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { compareZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Assessment, Survivor } from '../join/recovery/assessment.js'
-import { type FleetRecord, type RecordContent, UNRECORDED_EPOCHS } from './record.js'
+import { type FleetRecord, haveAllWaited, type RecordContent, UNRECORDED_EPOCHS } from './record.js'
 
 export interface SurvivorFacts {
   readonly record: FleetRecord
@@ -74,7 +74,7 @@ export function endedRecord(
   lossEpoch = record.epoch + UNRECORDED_EPOCHS + 1,
 ): RecordContent {
   const processes = record.processes.filter(({ incarnation }) => holders.has(incarnation))
-  return { ...record, processes, end: { sessionMs: 0 }, lossEpoch }
+  return { ...record, processes, end: { sessionMs: 0, ...(haveAllWaited(record) && { hasWaited: true }) }, lossEpoch }
 }
 
 /** The record of the ensemble that `voter` recovers from its copy. */

@@ -1,7 +1,8 @@
 /** What a lossy restore leaves in a record and in a token. Never change these texts: later releases must read them. */
 import { expect } from 'chai'
 import { withLosses } from '../../../lib/fleet/store/losses.js'
-import { decodeRecord } from '../../../lib/fleet/store/record.js'
+import { decodeRecord, haveAllWaited } from '../../../lib/fleet/store/record.js'
+import { endedRecord } from '../../../lib/fleet/store/survivor-rules.js'
 import { successorOf } from '../../../lib/model/members/lineage.js'
 import { LOSSES_MAX } from '../../../lib/model/messages/durability.js'
 import { formatZxid, zxid } from '../../../lib/model/zxid.js'
@@ -40,6 +41,17 @@ describe('the golden traces of a lossy restore', () => {
       '{"kept":{"epoch":20,"counter":5},"epoch":21,"at":2000,"hasWaited":true}',
     )
     expect(lossOf('+0.0:a', '+20000:')).to.equal('{"kept":{"epoch":20,"counter":5},"epoch":21,"at":2000}')
+  })
+
+  it('say so also after a survivor has ended the ensemble, and has dropped the crashed processes', () => {
+    const old = decodeRecord(Buffer.from(RECORD))!
+    const endOf = (crashed: string) => {
+      const processes = [crashed, '+0.0:survivor'].map(process => ({ incarnation: process, process }))
+      const ended = endedRecord({ ...old, processes }, new Set(['+0.0:survivor']))
+      return [JSON.stringify(ended.end), haveAllWaited(ended)]
+    }
+    expect(endOf('+0.0:a')).to.eql(['{"sessionMs":0,"hasWaited":true}', true])
+    expect(endOf('+0:a')).to.eql(['{"sessionMs":0}', false])
   })
 
   it('name the loss in the token of a topic without messages', () => {
