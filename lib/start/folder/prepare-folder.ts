@@ -1,11 +1,11 @@
 /** Makes the folder of default-folder.ts ready for a member. */
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { accessSync, constants, existsSync } from 'node:fs'
-import { link, mkdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
-import { removeFile, syncDirectory, writeDurably } from '../../storage/level/directory/durable-file.js'
 import { FileProcesses, PROCESSES } from '../../store/file/file-processes.js'
+import { createOnce } from '../../store/file/folder-files.js'
 import { namesIn } from '../files.js'
 import type { Variables } from '../variables.js'
 import { FOLDER, inFolder, SECRET, STORE, storeOf } from './default-folder.js'
@@ -40,19 +40,4 @@ export async function prepareFolder(variables: Variables): Promise<void> {
     `start: ${folder} has a store, and lacks the file ${SECRET} that opens it. Put that file back. ` +
       'To begin empty, stop the processes that use the folder, and then delete it',
   )
-}
-
-/** The file appears whole or not at all. */
-async function createOnce(file: string, text: string): Promise<void> {
-  if (existsSync(file)) return
-  const draft = `${file}.${randomUUID()}`
-  await writeDurably(draft, Buffer.from(text))
-  try {
-    await link(draft, file)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-  } finally {
-    await removeFile(draft)
-  }
-  await Promise.all([dirname(file), dirname(dirname(file))].map(syncDirectory))
 }

@@ -7,6 +7,7 @@ import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
+import { eventually } from '../../support/until.js'
 
 /** Counts once. With the argument "stay" it runs on. */
 const PROGRAM = `
@@ -90,6 +91,17 @@ describe('start() without variables', function () {
     await client.create('/lease', undefined, { ephemeral: true })
     await second.kill()
     await withPort().line(/a client that is no member may still hold leases/)
+  })
+
+  it('writes the secret again with the store, if the folder is deleted while it runs', async () => {
+    const running = stay()
+    await countOf(running)
+    running.signal('SIGSTOP')
+    rmSync(join(cwd, '.vivarium'), { recursive: true })
+    running.signal('SIGCONT')
+    await eventually(() => statSync(join(cwd, '.vivarium/store/record.object')), 30_000)
+    expect(await once()).to.include('count: 2')
+    expect(readdirSync(join(cwd, '.vivarium'))).to.have.members(['.gitignore', 'secret', 'store'])
   })
 
   it('makes no new secret for a store that has lost its own', async () => {
