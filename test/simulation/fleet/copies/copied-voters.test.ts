@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { CopiedVoter } from '../../../../lib/core/election/copied-voter.js'
 import type { Vote } from '../../../../lib/core/election/vote.js'
+import { Learner } from '../../../../lib/core/zab/learner.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.js'
 import { Machines } from '../../join/machines.js'
@@ -172,11 +173,10 @@ describe('E7: a fleet whose voters start from copies of their files', function (
       async fleet => {
         const [copy, other] = await withOlderCopy(fleet)
         fleet.failStore(storeFaults.refusing, other)
-        const undo = replaceMethod(CopiedVoter.prototype, 'review', review => {
-          return function (this: CopiedVoter, ...args) {
-            const hasChanged = review.apply(this, args)
-            if (hasChanged && this.floor !== undefined) fleet.cutOff(other)
-            return hasChanged
+        const undo = replaceMethod(Learner.prototype, 'start', start => {
+          return function (this: Learner) {
+            other.freeze()
+            start.call(this)
           }
         })
         for (const each of [copy, other]) each.start()
