@@ -323,6 +323,8 @@ describe('the variables of start', () => {
     [{ ...MEMBER, VIVARIUM_ADDRESS: '0.0.0.0' }, 'VIVARIUM_ADDRESS must be the IP address or name at which'],
     [{ ...MEMBER, VIVARIUM_RECOVER: 'yes' }, 'VIVARIUM_RECOVER must be the token'],
     [{ ...MEMBER, VIVARIUM_SASL: 'hidden' }, 'VIVARIUM_SASL must have one line, USER:PASSWORD'],
+    [{ ...MEMBER, VIVARIUM_SASL: 'ada:{{ hidden }}' }, 'the password in VIVARIUM_SASL is a placeholder'],
+    [{ VIVARIUM_LISTEN: '0.0.0.0', VIVARIUM_CLIENT_PORT: '1', VIVARIUM_SASL: 'ada:/run/hidden' }, 'the name of a file'],
     [{ VIVARIUM_LISTEN: '0.0.0.0', VIVARIUM_CLIENT_PORT: '1' }, 'VIVARIUM_CLIENT_PORT needs VIVARIUM_SASL_FILE'],
     [{ VIVARIUM_CONNECT: 'zk://ada:hidden@a' }, 'VIVARIUM_CONNECT: ', 'not a URL'],
     [{ ...REMOTE, VIVARIUM_AUTH: 'hidden', VIVARIUM_TLS: 'yes' }, 'VIVARIUM_AUTH must have', 'VIVARIUM_TLS must be'],

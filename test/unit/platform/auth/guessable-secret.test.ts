@@ -7,7 +7,9 @@ describe('a secret that is easy to guess', () => {
   it('is a placeholder, the name of a file, or a repetition', () => {
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of an env file
     const placeholders = ['${SECRET_OF_SHOP}', '"${{ secrets.SHOP }}"', '$(openssl rand -hex 32)', '<your secret here>']
+    placeholders.push(`shop-\${SECRET}`, '$secret_of_the_shop', 'arn:aws:ssm:eu-west-1:1:parameter/Shop', 'op://Shop/a')
     const files = [
+      'secrets/shop-peers',
       '/run/secrets/shop',
       './secrets/Shop-Peers',
       '/config/shop/secret',
