@@ -77,6 +77,7 @@ export function parse<S extends Syntax>(
   const { operands, isLastLiteral, flags: given, program = [] } = split(words, forms)
   // In the shell, a single word is a relative path.
   const named = formsFor(workingPath !== undefined && operands.length === 1 ? undefined : operands[0], forms)
+  if (workingPath === undefined && named[0]?.operands[0]?.kind === 'znode') refuseMisspelt(operands[0], forms)
   const fitting = named.filter(form => given.every(({ name }) => Object.hasOwn(form.flags, name)))
   const command = fitting.find(form => operands.length <= form.operands.length) ?? named.at(-1)!
   if (command.runsProgram && !program[0]) refuse('the program to run is missing; write it after --')
@@ -92,6 +93,13 @@ export function parse<S extends Syntax>(
     return oneOf(operand.name, operand, word)
   })
   return { command, operands: checked, isLastLiteral, flags, program }
+}
+
+function refuseMisspelt(word: string | undefined, forms: readonly Syntax[]): void {
+  if (word === undefined || word.startsWith('/')) return
+  const names = forms.flatMap(({ operands: [first] }) => (first?.isFixed ? first.name : []))
+  const meant = nearest(word, names)
+  if (meant !== undefined) refuse(`${JSON.stringify(word)} is no subcommand. Did you mean ${meant}?`)
 }
 
 /** The subcommand that the first operand names, or else the forms that are no subcommands. */

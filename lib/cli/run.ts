@@ -8,6 +8,7 @@ import type { Client } from '../client/client.js'
 import { whyNotDurable } from '../client/durable.js'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { nearest } from '../platform/nearest.js'
+import { FOLDER, inFolder, SECRET } from '../start/folder/default-folder.js'
 import { Variables } from '../start/variables.js'
 import { connect } from '../zookeeper/client/connect.js'
 import { isStoreUrl, parseConnectString } from '../zookeeper/client/connect-string.js'
@@ -179,6 +180,8 @@ function generalHint(code: ErrorCode, { connection, isShell, hadSession }: Error
         ? '--auth begins with a scheme that the server knows, as in digest:USER:PASSWORD'
         : undefined
     case 'CONNECTION_LOSS':
+      if (!hadSession && connection.options.secretFile === inFolder(SECRET))
+        return `No program runs the fleet of ./${FOLDER}. Start yours first, or name other servers with --server`
       return connection.server === DEFAULT_SERVER && !hadSession
         ? '--server, VIVARIUM_SERVER or VIVARIUM_CONNECT names other servers. vivarium dev starts an ensemble here'
         : undefined

@@ -26,6 +26,18 @@ describe('the advice of the commands', function () {
     expect(await said('set /versioned x --version 7')).to.match(/^BAD_VERSION: .*\nstat /)
   })
 
+  it('names the subcommand that a misspelt one may mean', async () => {
+    expect(await said('queue paus /mails')).to.include('Did you mean pause?')
+    expect(await said('queue mails')).to.include('is not a znode path')
+  })
+
+  it('names a flag for an empty input that then works', async () => {
+    await place.run('create /emptied {}')
+    expect(await said('set /emptied', { stdin: '' })).to.include('--allow-empty')
+    expect(await said('set /emptied --allow-empty', { stdin: '' })).to.equal('')
+    expect((await place.run('get /emptied')).stdout).to.equal('')
+  })
+
   it('names the chroot in which a znode is missing', async () => {
     expect(await said(`ls / --server ${place.server}/shop`)).to.match(/^NO_NODE: .*\n.*chroot \/shop/)
     expect(await said('ls /shop')).to.equal('NO_NODE: getChildren /shop\n')

@@ -207,6 +207,15 @@ describe('vivarium serve', function () {
     }
   })
 
+  it('names the lines that a peer port outside loopback needs', async () => {
+    writeFileSync(join(folder, 'myid'), '1')
+    const lines = [`dataDir=${folder}`, 'initLimit=5', 'syncLimit=2', 'clientPort=0', 'clientPortAddress=127.0.0.1']
+    const servers = ['server.1=127.0.0.1:1:2', 'server.2=127.0.0.1:3:4', 'quorumListenOnAllIPs=true']
+    const program = serve('open.cfg', ...lines, ...servers)
+    expect((await program.ended).code).to.equal(1)
+    expect(program.lines.join('\n')).to.match(/vivarium.secretFile=FILE.* vivarium.insecure=true/)
+  })
+
   it('ends with 1, and names both files, when its dynamicConfigFile is empty', async () => {
     const dynamic = join(folder, 'zoo.dynamic')
     writeFileSync(dynamic, '')

@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fromEvent, takeUntil } from 'rxjs'
 import { tcp } from '../../../../transports/tcp/index.js'
+import { isLoopback } from '../../../../transports/tcp/tcp-address.js'
 import { except } from '../../../client/session/reply-error.js'
 import type { AuditListener } from '../../../host/clients/audit.js'
 import type { PeerOptions } from '../../../host/options/peer-options.js'
@@ -68,6 +69,12 @@ function myidIn(dataDir: string): string | undefined {
 }
 
 function transportOf({ quorum, secretFile, requireEncryption, insecure }: ZooCfg): Transport | undefined {
+  if (quorum !== undefined && !isLoopback(quorum.host) && secretFile === undefined && !insecure)
+    throw new ZooKeeperError(
+      'BAD_OPTIONS',
+      `any program that reaches ${quorum.host} could act as a member. Add the line vivarium.secretFile=FILE, with a ` +
+        'file from "openssl rand -base64 32", or vivarium.insecure=true if the network is trusted',
+    )
   return quorum && tcp({ ...quorum, secretFile, requireEncryption, insecure })
 }
 

@@ -59,8 +59,8 @@ export function printVerdict(call: CheckCall, verdict: Verdict): void {
   const { refusals, unanswered, unused, warnings } = verdict
   for (const warning of warnings) out.warn(warning)
   for (const message of refusals) out.diagnostic({ kind: 'refused', message }, `refused: ${message}`)
-  for (const message of [...unanswered, ...unused])
-    out.diagnostic({ kind: 'unchecked', message }, `not checked: ${message}`)
+  for (const message of unanswered) out.diagnostic({ kind: 'unchecked', message }, `not checked: ${message}`)
+  for (const message of unused) out.diagnostic({ kind: 'unchecked', message }, `not accepted: ${message}`)
   if (!passes(call, verdict))
     out.notes([`nothing was written${refusals.length > 0 ? '' : '; --force writes it anyway'}`])
 }

@@ -120,8 +120,8 @@ export const set = command({
     const given = await givenValue(call, word)
     const value = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
     // An unset variable, or a failed program before the pipe, must not empty the znode.
-    if (given === undefined && value?.length === 0)
-      refuse("VALUE is missing, and standard input is empty. For an empty value write ''")
+    if (given === undefined && value?.length === 0 && !flags['allow-empty'])
+      refuse('VALUE is missing, and standard input is empty. --allow-empty stores an empty value')
     const zk = await call.connect()
     await checkWait(call, zk, path!)
     const isEmpty = value?.length === 0
