@@ -40,6 +40,24 @@ describe('backups with changes and copies', () => {
     backups = open()
   })
 
+  it('encrypts the backups again while its own changes follow each other without a pause', async () => {
+    await base(1)
+    const afterOthers = async <T>(call: () => Promise<T>) => {
+      await settled()
+      return call()
+    }
+    backups = open(intercepted(raw, afterOthers), [NEW, OLD])
+    let isOver = false
+    const encrypting = backups.encryptAgain(signal).finally(() => (isOver = true))
+    const adding = async () => {
+      const { compressed } = await changes(1, 2)
+      for (let counter = 2; !isOver; counter++)
+        await backups.addInline({ ...origin(counter), after: zxid(1, 1), compressed }, signal)
+    }
+    const [errors] = await Promise.all([encrypting, adding()])
+    expect(errors).to.eql([])
+  })
+
   it('replaces the changes after the upload that new ones follow', async () => {
     await base(1)
     await add(1, 2)
