@@ -129,7 +129,7 @@ export function whyUnanswered(instance: Instance): string[] {
   const { silence = 'it is frozen or blocked, or its check does not end', consumers } = instance
   if (isAwaited(instance)) return [`${subjectOf(instance)} did not answer: ${silence}`]
   const isOld = consumers.some(({ question }) => question === undefined)
-  return isOld ? [`${subjectOf(instance)} cannot answer: it or its member runs vivarium 0.5`] : []
+  return isOld ? [`${subjectOf(instance)} cannot answer: its release of vivarium is too old`] : []
 }
 
 /** The answered findings of one kind that concern the change. */
