@@ -30,6 +30,13 @@ describe('a function of transact that returns before its work has ended', () => 
         .then(() => expect.fail('sold out'))
         .catch(() => undefined)
     },
+    'waits for something else after a read of its own write': async view => {
+      view.set('/ann', '2')
+      void (async () => {
+        await view.get('/ann')
+        await new Promise(() => undefined)
+      })()
+    },
     'writes many promises after a read that the function has awaited too': async view => {
       const read = view.get('/ann')
       const long = Array.from({ length: 50 }).reduce<Promise<unknown>>(last => last.then(), read)
