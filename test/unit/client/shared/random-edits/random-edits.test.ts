@@ -9,7 +9,7 @@ const SCHEMAS = TEST_SEED === '1' ? 15 : 150
 const SCHEMAS_PER_TEST = 5
 
 for (const [name, library] of Object.entries(LIBRARIES))
-  describe(`random edits with an older schema of ${name}`, () => {
+  describe(`C17: random edits with an older schema of ${name}`, () => {
     for (let first = Number(TEST_SEED); first < Number(TEST_SEED) + SCHEMAS; first += SCHEMAS_PER_TEST) {
       const check = async (onlyChecks: boolean): Promise<void> => {
         for (let seed = first; seed < first + SCHEMAS_PER_TEST; seed++)
