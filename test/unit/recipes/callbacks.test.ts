@@ -177,7 +177,7 @@ const ofPeers: Record<string, Place> = {
     pass: probe =>
       withPeer({ logger: { ...logger, warn: probe } }, async client => {
         const queue = new Queue(client, '/queue')
-        await queue.put(undefined)
+        await queue.put(new Uint8Array())
         await (await queue.take()).fail('a dead letter is logged')
       }),
   },
