@@ -15,8 +15,9 @@ import { isWhole } from '../../platform/option-checks.js'
 import { NEVER_ABORTS } from '../../platform/waits.js'
 import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { inOneSession, once } from '../lease/once.js'
-import { answered, inDoubt, Retry, unlessAborted, untilDone, type WaitOptions } from '../lease/scope.js'
+import { answered, inDoubt, isUnknown, Retry, unlessAborted, untilDone, type WaitOptions } from '../lease/scope.js'
 import { childrenOf, uuid } from '../lease/znodes.js'
+import { lacksSpace } from '../refused-writes.js'
 import { batchBytesMax, inBatches, stepBytes } from './batches.js'
 import { putBackSteps } from './dead-letters.js'
 import { type ItemState, type ItemStatus, isConflict, readStates, removalSteps, unlessMissing } from './item-states.js'
@@ -250,7 +251,12 @@ async function writeOnce(
   const write = inOneSession(internals, () => durableZk.withCodec(raw).multi(all, { signal }))
   let conflict: unknown
   try {
-    await once(internals, signal, 'NODE_EXISTS', write)
+    await once(internals, signal, 'NODE_EXISTS', write).catch(error => {
+      const deletes = lacksSpace(error) && !isUnknown(error) ? onlyDeletes(steps) : undefined
+      if (deletes === undefined) throw error
+      // Without a receipt, a lost answer has the outcome `unknown`.
+      return durableZk.withCodec(raw).multi([op.check(layout.entries), ...deletes], { signal })
+    })
   } catch (error) {
     if (!isConflict(error)) throw error
     conflict = error
@@ -260,6 +266,16 @@ async function writeOnce(
     if (conflict === undefined) await unlessAborted(signal, discard()).catch(() => undefined)
   }
   return conflict
+}
+
+/**
+ * A removal for a tree that has no space, so without the locks that it creates and deletes. No taker can lock an item
+ * then, and the lease of one that has done so keeps its entry from being deleted. Undefined for another write.
+ */
+function onlyDeletes(steps: Steps): Steps | undefined {
+  const locks = new Set(steps.flatMap(step => (step.kind === 'create' && step.options.ephemeral ? step.path : [])))
+  const others = steps.filter(({ path }) => !locks.has(path))
+  return others.every(({ kind }) => kind === 'delete') ? others : undefined
 }
 
 /** Another instance may have put the item a moment ago. */

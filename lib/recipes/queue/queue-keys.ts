@@ -183,8 +183,16 @@ export function keyRemovalSteps(layout: QueueLayout, { id, pointer }: Pick<ItemS
   return [op.delete(path, { version: pointer.stat.version }), op.delete(parentOf(path))]
 }
 
-/** Replaces a held item by its next run, or removes an outdated one. The first step fails after a further put. */
-export async function nextRunSteps(context: QueueContext, id: string, signal: AbortSignal): Promise<Steps> {
+/**
+ * Replaces a held item by its next run, or removes an outdated one. The first step fails after a further put.
+ * @param mayGrow if false, the item itself waits for the next run's delay, which adds no znode. Its next taker goes on.
+ */
+export async function nextRunSteps(
+  context: QueueContext,
+  id: string,
+  signal: AbortSignal,
+  mayGrow = true,
+): Promise<Steps> {
   const { zk, layout, folders, time } = context
   const reads = [layout.pointer(id), layout.entry(id), layout.entries].map(path => op.get(path))
   const results = await answered(internalsOf(zk), signal, () => zk.withCodec(raw).multiRead(reads, { signal }))
@@ -195,10 +203,18 @@ export async function nextRunSteps(context: QueueContext, id: string, signal: Ab
   const now = whole === 0 ? undefined : await time.now(signal)
   // The time is too late if a clock was ahead at the put.
   const delay = now === undefined || until <= now.earliest ? 0 : Math.min(whole, Math.max(1, until - now.latest))
+  const acl = await folders.acl(signal)
+  const { version } = pointer.stat
+  if (!mayGrow && delay > 0)
+    return [
+      op.check(layout.pointer(id), { version }),
+      op.delete(layout.lock(id)),
+      ...layout.park(id, now!, delay, acl, lengthData(now!, delay)),
+    ]
   const put = text.encode(JSON.stringify({ put: String(putOf({ stat: entry.stat, pointer })) }))
-  const placement = { acl: await folders.acl(signal), number: nextNumber(entries.stat) }
+  const placement = { acl, number: nextNumber(entries.stat) }
   return [
-    op.delete(layout.pointer(id), { version: pointer.stat.version }),
+    op.delete(layout.pointer(id), { version }),
     ...removal,
     ...newItemSteps(context, hashOf(id)!, { data: entry.value, priority, delay, now }, placement, put),
   ]

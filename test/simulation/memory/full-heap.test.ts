@@ -101,6 +101,26 @@ describe('a heap that is nearly full', () => {
       await Promise.all(puts.map(put => refused(put, 'STORAGE_LOW')))
     }))
 
+  it('D12: lets a queue go on beside the delayed next run of a key', () =>
+    inThreads().run(async world => {
+      const before = new Queue(await world.client(), '/jobs')
+      await before.put('old', { key: 'a' })
+      await before.putAll(['one', 'two'])
+      await before.take()
+      await before.put('new', { key: 'a', delay: 19_000 })
+      await fill(world, 90, 90, 90)
+      const seen: unknown[] = []
+      const stop = new AbortController()
+      const jobs = new Queue(await world.client(world.followers[0]), '/jobs')
+      const working = jobs.work(({ value }) => seen.push(value), { signal: stop.signal })
+      await world.pass(2000)
+      expect([seen, await jobs.status('a')]).to.eql([['one', 'two'], 'delayed'])
+      await world.pass(4000)
+      stop.abort()
+      await working
+      expect([seen, await jobs.size()]).to.eql([['one', 'two', 'new'], 0])
+    }))
+
   it('D12: stops only the clients of that member, if the others have room', () =>
     inThreads().run(async world => {
       const full = world.leader

@@ -1,7 +1,7 @@
 /** K22 and K23: the calls of an operator, and a concurrency that changes. */
 import { expect } from 'chai'
 import { BehaviorSubject, EMPTY, of, Subject, throwError } from 'rxjs'
-import { type Client, json } from '../../../../lib/index.js'
+import { type Client, json, text } from '../../../../lib/index.js'
 import { Queue } from '../../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 import { resultOf, upTo } from '../../../support/peers/observations.js'
@@ -48,6 +48,26 @@ describe('the controls of a queue', () => {
     await queue.put('new', { key: 'a' })
     await worker.close()
     expect([await queue.status('a'), await queue.purge(), await queue.size()]).to.deep.equal(['waiting', 1, 0])
+  })
+
+  it('K22: cancels and purges where no znode can be created', async () => {
+    await using limited = await openEnsemble(1, { seed: 1, peer: { enforceQuota: true } })
+    const client = await limited.client(1, { codec: text })
+    const full = new Queue(client, '/q')
+    await full.put('running')
+    await full.take()
+    await Promise.all([
+      full.put('a', { key: 'a' }),
+      full.put('b', { key: 'b' }),
+      full.put('c'),
+      full.put('d', { delay: 9000 }),
+    ])
+    await client.create('/zookeeper/quota/q/zookeeper_limits', 'count=-1,bytes=-1=;countHardLimit=1', { parents: true })
+    await client.create('/zookeeper/quota/q/zookeeper_stats', 'count=0,bytes=0')
+    await refused(full.put('refused'), 'QUOTA_EXCEEDED')
+    expect([await full.cancel('a'), await full.purge()]).to.deep.equal([true, 3])
+    expect(await full.counts()).to.deep.equal({ waiting: 0, delayed: 0, running: 1, dead: 0 })
+    expect(await client.getChildren('/q/keys')).to.deep.equal([])
   })
 
   it('follow the order of their calls, also if those are not awaited', async () => {
