@@ -37,6 +37,7 @@ const SHARED_CONFLICTS_MAX = 2
 const UNUSED_KEYS_MAX = 16
 
 type Puts<T> = readonly Put<T>[]
+type Prepare<T> = (acl: Acl) => Promise<PutSteps<T>>
 
 /** The queue at one moment. */
 interface Listing {
@@ -73,18 +74,23 @@ export class QueueWriter<T> {
     return this.#freeSpace
   }
 
-  /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */
-  async put(puts: Puts<T>, signal: AbortSignal): Promise<void> {
+  /**
+   * Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`.
+   * @param waits false to resolve before the store has the write
+   */
+  async put(puts: Puts<T>, signal: AbortSignal, waits = true): Promise<void> {
+    const context = waits ? this.#context : { ...this.#context, durableZk: this.#context.zk }
+    const prepare = (acl: Acl) => PutSteps.prepare(context, puts, acl, signal)
     this.#freeSpace = 0
     await this.#fastPath.run(
       signal,
-      () => this.#putUncontended(puts, signal),
-      () => this.#putReserved(puts, signal),
+      () => this.#putUncontended(prepare, signal),
+      () => this.#putReserved(puts, prepare, signal),
     )
     this.#freeSpace = this.#sizeMax - this.#size - countOf(puts)
   }
 
-  async #putUncontended(puts: Puts<T>, signal: AbortSignal): Promise<Attempt<void>> {
+  async #putUncontended(prepare: Prepare<T>, signal: AbortSignal): Promise<Attempt<void>> {
     const { layout, folders } = this.#context
     const internals = internalsOf(this.#context.zk)
     const former = this.#receipt === undefined ? [] : [this.#receipt]
@@ -94,7 +100,7 @@ export class QueueWriter<T> {
     this.#receipt = undefined
     try {
       const acl = await folders.acl(signal)
-      const items = await PutSteps.prepare(this.#context, puts, acl, signal)
+      const items = await prepare(acl)
       const { size, number, ahead, stat } = await this.#list(signal)
       if (ahead.size > 0 || size + (await this.#added(items, signal)) > this.#sizeMax) return 'busy'
       // The check comes first, because the receipt changes `puts/`.
@@ -158,13 +164,13 @@ export class QueueWriter<T> {
     answered(internalsOf(zk), undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
   }
 
-  async #putReserved(puts: Puts<T>, signal: AbortSignal): Promise<void> {
+  async #putReserved(puts: Puts<T>, prepare: Prepare<T>, signal: AbortSignal): Promise<void> {
     const { zk, folders } = this.#context
     const hasKey = puts.some(({ hash }) => hash !== undefined)
     let conflicts = 0
     for (const retry = new Retry(internalsOf(zk), signal); ; ) {
       try {
-        return await this.#attempt(puts, await folders.acl(signal), signal)
+        return await this.#attempt(puts, prepare, await folders.acl(signal), signal)
       } catch (error) {
         // The write has found its reservation, so no earlier one has taken effect, even if its answer was lost.
         if (hasKey && isConflict(error)) {
@@ -178,13 +184,13 @@ export class QueueWriter<T> {
     }
   }
 
-  async #attempt(puts: Puts<T>, acl: Acl, signal: AbortSignal): Promise<void> {
+  async #attempt(puts: Puts<T>, prepare: Prepare<T>, acl: Acl, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
     const count = countOf(puts)
     // A full queue refuses without a write.
     const withoutKey = countOf(puts.filter(({ hash }) => hash === undefined))
     if (this.#size + withoutKey > this.#sizeMax) this.#checkSize(await this.#list(signal), withoutKey)
-    const items = await PutSteps.prepare(this.#context, puts, acl, signal)
+    const items = await prepare(acl)
     const joining = { parents: [layout.puts], label: reservationLabel(count), data: '', acl, parentsExist: true }
     const reservation = (await createContenders(zk, joining, signal))[0]!
     try {

@@ -4,6 +4,7 @@
  * - In every second write of a backlog, more urgent puts may overtake large ones. They do so only if the queue has
  *   space for all, so `sizeMax` refuses the same puts.
  * - If a shared write is refused, its halves are written, down to single puts. So each put gets its own error.
+ * - The writes of a backlog share their waits for the store. Each put still resolves only when the store has it.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.
  */
 import { codecOf, internalsOf } from '../../../client/session/client-internals.js'
@@ -104,9 +105,15 @@ export class SharedPuts<T> {
   async #round(calls: PutCall<T>[]): Promise<void> {
     const shareOf = await this.#measure(calls)
     let overtakes = false
+    // A write that does not wait goes on in an outage. So only as many puts go ahead as waited at a confirmation.
+    let ahead = 0
     for (const call of calls)
       while (this.#waiting.all.has(call)) {
-        await this.#write(this.#waiting.nextBatch(shareOf, overtakes), calls)
+        const batch = this.#waiting.nextBatch(shareOf, overtakes)
+        ahead -= batch.length
+        const waits = ahead <= 0
+        const isWritten = await this.#write(batch, calls, waits)
+        if (waits) ahead = isWritten ? this.#waiting.all.size : 0
         overtakes = !overtakes && this.#waiting.items <= this.#writer.freeSpace
       }
   }
@@ -143,22 +150,41 @@ export class SharedPuts<T> {
     }
   }
 
-  async #write(batch: readonly PutCall<T>[], round: readonly PutCall<T>[]): Promise<void> {
+  /**
+   * Resolves with whether one shared write has put the batch.
+   * @param waits false to resolve before the store has that write
+   */
+  async #write(batch: readonly PutCall<T>[], round: readonly PutCall<T>[], waits = true): Promise<boolean> {
     const calls = batch.filter(call => this.#waiting.all.has(call))
-    if (calls.length === 0) return
-    if (calls.length === 1) return this.#writeAlone(calls[0]!, round)
-    const written = calls[0]!.inContext(() => this.#writer.put(calls, whenAllAbort(calls)))
+    if (calls.length === 1) await this.#writeAlone(calls[0]!, round)
+    if (calls.length <= 1) return false
+    const written = calls[0]!.inContext(() => this.#writer.put(calls, whenAllAbort(calls), waits))
     try {
       await written
     } catch (error) {
-      if (!isUnknown(error)) {
+      if (isUnknown(error)) for (const call of calls) this.#settle(call, written)
+      else {
         for (const call of calls) call.isSent = false
         const half = calls.length >> 1
         await this.#write(calls.slice(0, half), round)
-        return this.#write(calls.slice(half), round)
+        await this.#write(calls.slice(half), round)
       }
+      return false
     }
-    for (const call of calls) this.#settle(call, written)
+    if (waits) for (const call of calls) this.#settle(call, written)
+    else this.#settleWhenStored(calls)
+    return true
+  }
+
+  #settleWhenStored(calls: readonly PutCall<T>[]): void {
+    const { durability } = internalsOf(this.#context.zk)
+    const stored = durability.stored(undefined).catch(error => Promise.reject(inDoubt(error)))
+    for (const call of calls) this.#remove(call)
+    // Until then, the signal of a call can still end it.
+    const settle = (): void => {
+      for (const { resolve } of calls) resolve(stored)
+    }
+    stored.then(settle, settle)
   }
 
   async #writeAlone(call: PutCall<T>, round: readonly PutCall<T>[]): Promise<void> {

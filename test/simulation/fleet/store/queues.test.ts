@@ -73,6 +73,32 @@ describe('a queue with a store', function () {
     await endOf(fleet, working)
   })
 
+  story('a backlog of puts shares its waits for the store', async (fleet, queue) => {
+    await endOf(fleet, queue.put(0))
+    fleet.failStore(() => ({ effectMs: 250, answerMs: 500 }))
+    const puts = Promise.all(upTo(600).map(n => queue.put(n, { key: `${n}` })))
+    expect(await endOf(fleet, puts, 10 * 500)).to.deep.equal(Array(600).fill(undefined))
+  })
+
+  story('K7: no put of a backlog resolves before the store has it, and each keeps its signal', async (fleet, queue) => {
+    const stop = new AbortController()
+    const puts = upTo(600).map(n => queue.put(n, { key: `${n}`, signal: n === 300 ? stop.signal : undefined }))
+    let ended = 0
+    for (const put of puts)
+      put.then(
+        () => ended++,
+        () => undefined,
+      )
+    await puts[0]
+    fleet.failStore(storeFaults.down)
+    await fleet.pass(5000)
+    stop.abort()
+    expect(await endOf(fleet, puts[299]!)).to.include({ code: 'ABORTED', outcome: 'unknown' })
+    expect([ended < 100, await queue.size()]).to.deep.equal([true, 600])
+    fleet.heal()
+    await fleet.until('K7', () => ended < 599 && 'a put does not end', 40_000)
+  })
+
   story('K7: a put, a result and the calls of an operator wait for the store', async (fleet, queue, zk) => {
     const queues = upTo(6).map(n => new Queue(zk, `/q${n}`))
     for (const each of [queue, ...queues]) await endOf(fleet, each.put(1, { key: 'a' }))
