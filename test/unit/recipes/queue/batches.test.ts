@@ -115,15 +115,18 @@ describe('the batches of a queue', () => {
   })
 
   it('give idle workers equal shares, and none more than it runs', async () => {
-    const takers: string[] = []
+    const takers = new Map<number, string>()
     for (const name of ['a', 'b'])
       void resultOf(
-        new Queue(zk, '/q', { name }).work(({ lease }) => takers.push(name) && lease.lost, { concurrency: 5 }),
+        new Queue(zk, '/q', { name }).work(({ lease }) => takers.set(lease.fence, name) && lease.lost, {
+          concurrency: 5,
+        }),
       )
     await ensemble.advance(100)
     await queue.putAll(range(6))
     await ensemble.advance(100)
-    expect(takers.slice(0, 4).join('')).to.equal('aaab')
+    const byClaim = [...takers].sort(([one], [other]) => one - other).map(([, name]) => name)
+    expect(byClaim.slice(0, 4).join('')).to.equal('aaab')
     await queue.putAll(range(20))
     await ensemble.advance(100)
     expect(await zk.getChildren('/q/taken')).to.have.length(10)
