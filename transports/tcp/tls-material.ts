@@ -23,8 +23,7 @@ export function caError({ ca }: TlsOptions): string | undefined {
 }
 
 function causeOf(ca: string | Uint8Array, text: string): string {
-  if (typeof ca !== 'string' && ca[0] === 0x30)
-    return 'it seems to be in DER; convert it to PEM (openssl x509 -inform DER)'
+  if (isDer(ca)) return 'it seems to be in DER; convert it to PEM (openssl x509 -inform DER)'
   if (text.trim() === '') return 'it is empty'
   if (text.includes('PRIVATE KEY-----')) return 'it is a private key'
   if (text.includes('-----BEGIN')) return 'its content cannot be read'
@@ -80,6 +79,12 @@ function nameOf(name: string | undefined): string {
   return `(${(name ?? '').split('\n').join(', ')})`
 }
 
-function pemText(pem: string | Uint8Array): string {
-  return typeof pem === 'string' ? pem : textOf(pem)
+/** @throws EncodingError, but not for DER, which saving it as UTF-8 would not help */
+export function pemText(pem: string | Uint8Array): string {
+  if (typeof pem === 'string') return pem
+  return isDer(pem) ? Buffer.from(pem).toString('latin1') : textOf(pem)
+}
+
+function isDer(material: string | Uint8Array): boolean {
+  return typeof material !== 'string' && material[0] === 0x30
 }
