@@ -296,7 +296,7 @@ describe('from an ensemble with a logged list to a new one', function () {
   it('recover forgets the lists of checkpoint and log', async () => {
     await old[0]!.reconfigure({})
     await Promise.all(old.map(peer => peer.close()))
-    const [, last] = /last intact: (\w+)/.exec(await ends(0, 'fsck @shop', /format: 2/))!
+    const [, last] = /last intact: (\w+)/.exec(await ends(0, 'fsck @shop', /last intact/))!
     await ends(0, `recover @shop --accept-loss-after ${last} --ensemble recovered --yes`, /done/)
     await expectNew(await start('recovered', {}, 'shop'))
   })

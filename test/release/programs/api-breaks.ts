@@ -127,7 +127,8 @@ class Comparison {
   #compareObjects(pair: Pair): void {
     const { before, after } = pair
     const path = isOwn(before) ? (before.aliasSymbol?.name ?? nameOf(before) ?? pair.path) : pair.path
-    if (!isOwn(before) && before.symbol === after.symbol) {
+    const takesAnyPromise = pair.maker === 'program' && nameOf(before) === 'Promise' && nameOf(after) === 'PromiseLike'
+    if (!isOwn(before) && (before.symbol === after.symbol || takesAnyPromise)) {
       const [were, are] = [before, after].map(type => this.#checker.getTypeArguments(type as ts.TypeReference))
       for (const [index, was] of were!.entries()) if (are![index]) this.#add(pair, path, was, are![index])
       return
