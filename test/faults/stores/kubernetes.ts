@@ -105,7 +105,7 @@ describe('the store at kubernetes://', () => {
       if (former !== undefined) await api.send('PATCH', `${NAMESPACE}/pods/${former}/status`, { status })
       former = (await createPod({ folder: ACCOUNT_FOLDER })).name
     }
-    const env = { ...IN_POD, KUBECONFIG: '', VIVARIUM_STORE: 'kubernetes://killed', VIVARIUM_PEER_PORT: '0' }
+    const env = { ...IN_POD, KUBECONFIG: '', VIVARIUM_STORE: 'kubernetes://killed' }
     await expectNoLoss(env, [1, 3, 1], nextPod)
   })
 

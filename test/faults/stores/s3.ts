@@ -42,7 +42,7 @@ describe('the store at s3://', () => {
 
   it('loses no acknowledged write when all instances are killed', async function () {
     this.timeout(300_000)
-    await expectNoLoss({ VIVARIUM_STORE: newUrl(), VIVARIUM_STORE_LEASE_MS: '3000', VIVARIUM_PEER_PORT: '0' })
+    await expectNoLoss({ VIVARIUM_STORE: newUrl(), VIVARIUM_STORE_LEASE_MS: '3000' })
   })
 
   it('takes over a running fleet from a directory', () => expectMove(newUrl()))

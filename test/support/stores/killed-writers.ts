@@ -1,6 +1,7 @@
 /** Processes of the built package that write without a pause, and are all killed at once. */
 import { expect } from 'chai'
 import { builtFile, root } from '../built.js'
+import { freePorts } from '../free-ports.js'
 import { RunningProgram } from '../running-program.js'
 
 /** It imports the package in whose folder it runs, and prints each result when it has it. */
@@ -44,7 +45,8 @@ export class KilledWriters implements AsyncDisposable {
   async start(releases: readonly string[]): Promise<void> {
     for (const release of releases) {
       const expected = this.#results('wrote', root)
-      const options = { cwd: release, env: this.#env, lineWaitMs: 100_000 }
+      const env = { ...this.#env, VIVARIUM_PEER_PORT: `${(await freePorts(1))[0]}` }
+      const options = { cwd: release, env, lineWaitMs: 100_000 }
       const program = new RunningProgram(process.execPath, ['--input-type=module', '-e', WRITER], options)
       this.#started.push({ program, release })
       const found = new Set((await program.line(/^found ?(.*)/))[1]!.split(','))
