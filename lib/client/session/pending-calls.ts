@@ -4,7 +4,6 @@
  * - Calls are sent in the order in which they were made. Each settles exactly once.
  * - An abandoned call (timeout, abort) keeps its slot until its late reply arrives, so the others stay in order (C2).
  * - The number of calls and their data bytes are limited, queued and in flight together (R2).
- * - A write that the peer refuses for its store waits aside, until `queueRefused` (store-waits.ts).
  * - This class has no clock: the caller passes the time.
  */
 
@@ -52,10 +51,7 @@ const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
   ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
   ['UNIMPLEMENTED', 'this version of the server does not support the request'],
   ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server accepts'],
-  [
-    'STORAGE_LOW',
-    'this peer or the leader is low on disk space or on memory, or has lost its data directory, or the backup is near the limit of the store',
-  ],
+  ['STORAGE_LOW', 'this peer or the leader is low on disk space or on memory, or has lost its data directory'],
   ['STORAGE_FAILED', 'the peer has lost its data directory, so only its memory has this write'],
   ['OVERLOADED', 'the peer has reached its limit of unanswered calls (`outstandingMax`)'],
   ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; request less at once'],
@@ -75,10 +71,8 @@ export class PendingCalls {
   readonly #waiting = new LinkedQueue<Entry>()
   /** In cxid order. */
   readonly #sent = new LinkedQueue<Entry>()
-  readonly #refused = new LinkedQueue<Entry>()
-  /** While true, no queued call is sent. */
-  isPaused = false
   #calls = 0
+  #held = 0
   #bytes = 0
   #lastCxid = 0
   #taken: number | undefined
@@ -88,11 +82,7 @@ export class PendingCalls {
   }
 
   get count(): number {
-    return this.#waiting.size + this.#sent.size + this.#refused.size
-  }
-
-  get hasRefused(): boolean {
-    return this.#refused.size > 0
+    return this.#waiting.size + this.#sent.size
   }
 
   /** Whether a request of the client itself is unanswered, such as the read of a stream. */
@@ -104,8 +94,9 @@ export class PendingCalls {
   add(call: PendingCall): Abandon {
     const bytes = dataBytes(call.request)
     if (call.internal !== true) {
-      if (this.#calls >= this.#limits.calls || this.#bytes + bytes > this.#limits.bytes) {
-        const waiting = `${this.#calls} calls with ${this.#bytes} bytes already wait for an answer`
+      const calls = this.#calls + this.#held
+      if (calls >= this.#limits.calls || this.#bytes + bytes > this.#limits.bytes) {
+        const waiting = `${calls} calls with ${this.#bytes} bytes already wait for an answer`
         throw withCurrentStack(new ZooKeeperError('OVERLOADED', `${waiting}: await some before you make more`))
       }
       this.#calls += 1
@@ -116,17 +107,26 @@ export class PendingCalls {
     return (code, message, cause) => this.#abandon(entry, code, message, cause)
   }
 
+  /** Counts an answered call against the limits while it waits for the store. Returns the function that ends that. */
+  hold(request: ClientRequest | undefined): () => void {
+    const bytes = request === undefined ? 0 : dataBytes(request)
+    this.#held += 1
+    this.#bytes += bytes
+    return () => {
+      this.#held -= 1
+      this.#bytes -= bytes
+    }
+  }
+
   /**
    * Fails every call whose deadline has passed. Returns the earliest remaining deadline, or Infinity.
    * @param why the likely reason, for the message.
    */
   expire(now: number, why?: string): number {
     const late = `within its timeout${why === undefined ? '' : `: ${why}`}`
-    for (const entry of this.#all()) {
-      if (deadlineOf(entry) > now) continue
-      const state = entry.cxid ? 'no answer' : entry.queue === this.#refused ? 'not applied' : 'not sent'
-      this.#abandon(entry, 'CONNECTION_LOSS', `${state} ${late}`)
-    }
+    for (const entry of this.#all())
+      if (deadlineOf(entry) <= now)
+        this.#abandon(entry, 'CONNECTION_LOSS', `${entry.cxid ? 'no answer' : 'not sent'} ${late}`)
     return this.#all().reduce((earliest, entry) => Math.min(earliest, deadlineOf(entry)), Number.POSITIVE_INFINITY)
   }
 
@@ -138,7 +138,7 @@ export class PendingCalls {
 
   /** Sends the waiting calls in order, up to the limit of calls in flight. */
   sendWaiting(send: (cxid: number, request: ClientRequest) => void): void {
-    while (!this.isPaused && this.#waiting.size > 0 && this.#sent.size < this.#limits.inFlight) {
+    while (this.#waiting.size > 0 && this.#sent.size < this.#limits.inFlight) {
       const entry = this.#waiting.first!
       entry.cxid = ++this.#lastCxid
       this.#sent.push(entry)
@@ -161,21 +161,6 @@ export class PendingCalls {
     entry.call.answered(answer)
   }
 
-  /** The peer has refused the write without effect, because its store is late. */
-  refused(cxid: number): void {
-    const entry = this.#sentAs(cxid)
-    if (entry === undefined) return
-    if (entry.settled || entry.call.internal === true) return this.failed(cxid, 'THROTTLED_OP', 'not-applied')
-    entry.cxid = undefined
-    this.#refused.push(entry)
-  }
-
-  /** Puts the refused writes ahead of the queued calls. */
-  queueRefused(): void {
-    if (!this.hasRefused) return
-    for (const entry of [...this.#refused.items(), ...this.#waiting.items()]) this.#waiting.push(entry)
-  }
-
   failed(cxid: number, code: ErrorCode, outcome: Outcome): void {
     const entry = this.#sentAs(cxid)
     if (entry === undefined) return
@@ -194,7 +179,6 @@ export class PendingCalls {
 
   /** The attachment has ended. Calls in flight fail, or are queued again if they are idempotent. */
   lost(code: ErrorCode, message: string): void {
-    this.queueRefused()
     const sent = this.#sent.items()
     const again = sent.filter(entry => entry.call.repeat === true && !entry.settled)
     for (const entry of again) this.#waitAgain(entry)
@@ -207,7 +191,6 @@ export class PendingCalls {
 
   /** The session has ended, and another one may follow. Queued calls fail, unless they are idempotent. */
   endWaiting(code: ErrorCode, message: string): void {
-    this.queueRefused()
     for (const entry of this.#waiting.items()) {
       if (entry.call.repeat === true) continue
       this.#forget(entry)
@@ -224,7 +207,7 @@ export class PendingCalls {
   }
 
   #all(): Entry[] {
-    return this.#sent.items().concat(this.#refused.items(), this.#waiting.items())
+    return this.#sent.items().concat(this.#waiting.items())
   }
 
   /** A reply is for the oldest call, and a refusal usually for the newest. So search from the nearer end. */

@@ -33,8 +33,6 @@ interface ReconnectorDependencies {
   held(until: () => number): void
   /** The store has all lasting txns up to this zxid. */
   stored(zxid: Zxid): void
-  /** The peer has refused a write, because its store is late. */
-  refused(): void
   /** The session has expired and will be renewed. */
   expired(): void
   /** The replica is about to close. */
@@ -182,11 +180,8 @@ export class Reconnector {
         attached: identity => this.#onAttached(identity),
         reply: (cxid, zxid, response) => {
           this.lastZxidSeen = later(this.lastZxidSeen, zxid)
-          if (response.kind === 'unstored' && response.response === undefined) {
-            this.pending.refused(cxid)
-            this.#session.refused()
-          } else if (response.kind !== 'unstored') this.pending.answered(cxid, { zxid, response })
-          else this.pending.answered(cxid, { zxid, response: response.response!, needs: response.needs })
+          if (response.kind !== 'unstored') this.pending.answered(cxid, { zxid, response })
+          else this.pending.answered(cxid, { zxid, response: response.response, needs: response.needs })
           this.flush()
         },
         failed: (cxid, code, outcome) => {

@@ -27,7 +27,6 @@ import {
   INSPECT_PATHS,
   PEER_PATHS,
   QUESTION_PATHS,
-  RESUME_PATH,
   SECRETS_PATH,
 } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
@@ -66,7 +65,7 @@ export function peerPathOf(request: ClientRequest): string | undefined {
   return request.kind === 'getData' && request.path.startsWith(PEER_PATHS) ? request.path : undefined
 }
 
-type StoreAnswers = Pick<HeldAnswers, 'isLate' | 'watch' | 'resume'>
+type StoreAnswers = Pick<HeldAnswers, 'isLate' | 'watch'>
 
 /** One for each peer, whose clients share their dependencies. */
 const historyReads = new WeakMap<PeerReadDependencies, HistoryReads>()
@@ -127,7 +126,6 @@ export class PeerReads {
   async #dataAt(path: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
     if (path === SECRETS_PATH && this.#dependencies.secrets) return jsonOf(this.#dependencies.secrets())
     if (path.startsWith(DURABLE_PATHS)) return this.#durability(path.slice(DURABLE_PATHS.length))
-    if (path === RESUME_PATH) this.#store?.resume()
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)
     if (path.startsWith(CONSUMER_REPORT_PATHS)) return this.#reported(path.slice(CONSUMER_REPORT_PATHS.length))
     if (path.startsWith(CONSUMER_LIST_PATHS))

@@ -7,7 +7,6 @@
 import type { DataTree } from '../../core/tree/data-tree.js'
 import type { CreateRequest, MultiStep, SetAclRequest, ZnodeWrite } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
-import { parentOf } from '../../model/tree/path.js'
 import { sessionOf } from '../../model/tree/znode.js'
 import { later, ZERO, type Zxid } from '../../model/zxid.js'
 import type { UnstoredWrites } from './unstored-writes.js'
@@ -15,7 +14,7 @@ import type { UnstoredWrites } from './unstored-writes.js'
 type Step = MultiStep | SetAclRequest
 type Changes = Pick<UnstoredWrites, 'changeOf' | 'stateOf' | 'childrenOf'>
 
-export function stepsOf(request: ZnodeWrite): readonly Step[] {
+function stepsOf(request: ZnodeWrite): readonly Step[] {
   return request.kind === 'multi' ? request.steps : [request]
 }
 
@@ -46,15 +45,12 @@ export function neededBy(request: ZnodeWrite, response: Response, changes: Chang
 /**
  * Whether the request would add a lasting txn, as far as this replica can tell. Deletes alone are never refused, because
  * a full store may need them.
- * @param refused the paths of the client's earlier writes that it will send again. This one must not overtake them.
  */
-export function needsStore(request: ZnodeWrite, tree: DataTree, refused: ReadonlySet<string>): boolean {
+export function needsStore(request: ZnodeWrite, tree: DataTree): boolean {
   return stepsOf(request).some(step => {
     if (step.kind === 'create' && !isLasting(step)) return false
-    if (refused.has(step.path)) return true
     if (step.kind === 'check' || step.kind === 'delete') return false
-    if (step.kind === 'create')
-      return step.mode.sequential || tree.get(step.path) === undefined || refused.has(parentOf(step.path))
+    if (step.kind === 'create') return step.mode.sequential || tree.get(step.path) === undefined
     const znode = tree.get(step.path)
     return znode !== undefined && sessionOf(znode.owner) === undefined
   })

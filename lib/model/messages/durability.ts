@@ -34,7 +34,7 @@ export interface StoreReport {
   readonly stored: Zxid
   /** Of the znode of the member list. A recovery changes it, so a write that checks it cannot cross one. */
   readonly listVersion: number
-  /** The peer refuses this client's lasting writes. Release 0.11 omits it. */
+  /** An answer has waited long for the store. Release 0.11 omits it. */
   readonly isLate?: boolean | undefined
   /** The peer's first warning about its store. */
   readonly warning?: string | undefined

@@ -14,8 +14,6 @@ export const INSPECT_PATHS = `${PEER_PATHS}inspect/`
 export const DURABLE_PATHS = `${PEER_PATHS}durable/`
 /** The path of an event, whose zxid the store has. */
 export const STORED_PATH = `${PEER_PATHS}stored`
-/** The client sends its refused writes again after this read. The answer is NO_NODE. */
-export const RESUME_PATH = `${PEER_PATHS}resume`
 /** A report of consumers.ts follows. The peer keeps it while the client is attached. */
 export const CONSUMER_REPORT_PATHS = `${PEER_PATHS}consumer/`
 /** A query of consumers.ts follows. The answer is a list of the whole ensemble. */

@@ -52,8 +52,7 @@ export interface UnstoredResponse {
   readonly kind: 'unstored'
   /** The answer holds once the store has this txn. */
   readonly needs: Zxid
-  /** Undefined if the write was refused without effect, because the store is late. */
-  readonly response?: Response | undefined
+  readonly response: Response
 }
 
 export type ReadStepResponse = DataResponse | ChildrenResponse | ErrorResponse

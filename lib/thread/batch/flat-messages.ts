@@ -103,8 +103,8 @@ const responses: FlatUnion<Response> = new FlatUnion<Response>({
     read: from => ({ kind: 'multiRead', results: responses.readList(from) }),
   },
   unstored: {
-    write: (to, { needs, response }) => responses.writeList(to.zxid(needs), response ? [response] : []),
-    read: from => ({ kind: 'unstored', needs: from.zxid(), response: responses.readList(from)[0] }),
+    write: (to, { needs, response }) => responses.writeList(to.zxid(needs), [response]),
+    read: from => ({ kind: 'unstored', needs: from.zxid(), response: responses.readList(from)[0]! }),
   },
 })
 

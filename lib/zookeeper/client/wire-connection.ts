@@ -226,7 +226,6 @@ export class WireConnection {
 
 function readUnstored(reader: JuteReader, zxid: Zxid, read: WireCall<unknown>['read']): Response {
   const needs = reader.zxid()
-  if (reader.remaining === 0) return { kind: 'unstored', needs }
   const error = reader.int()
   const response = error === 0 ? (read(reader, zxid) as Response) : errorResponse(codeOf(error))
   return { kind: 'unstored', needs, response }

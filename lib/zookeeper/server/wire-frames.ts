@@ -109,7 +109,6 @@ function writeUnstored(writer: JuteWriter, request: WireRequest, zxid: Zxid, uns
   const { needs, response } = unstored
   writeHeader(writer, request.xid, zxid, UNSTORED)
   writer.words(needs.epoch, needs.counter)
-  if (response === undefined) return
   writer.int(response.kind === 'error' ? zookeeperCodes[response.code] : 0)
   if (response.kind !== 'error') request.translated.answer(writer, response)
 }

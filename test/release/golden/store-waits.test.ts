@@ -1,7 +1,7 @@
 /** The bytes by which an answer waits for the store. Never change them: later releases must read them. */
 import { expect } from 'chai'
 import { DONE, errorResponse, type Response } from '../../../lib/model/messages/response.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import { zxid } from '../../../lib/model/zxid.js'
 import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.js'
 import { requestTrailer } from '../../../lib/zookeeper/jute/extensions.js'
 import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
@@ -39,7 +39,6 @@ describe('the golden bytes of a write that waits for the store', () => {
     expect(reply({ kind: 'unstored', needs, response: errorResponse('NO_NODE') })).to.equal(
       `${header}0000000200000007ffffff9b`,
     )
-    expect(reply({ kind: 'unstored', needs: ZERO })).to.equal(`${header}0000000000000000`)
   })
 
   it('have frames between the leader and its learners', () => {

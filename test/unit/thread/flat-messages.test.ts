@@ -71,7 +71,6 @@ const responses: Required<Response>[] = [
   { kind: 'multiRead', results: [{ kind: 'data', data: null, stat }] },
   { kind: 'count', count: 3 },
   { kind: 'unstored', needs: zxid(1, 2), response: { kind: 'stat', stat } },
-  { kind: 'unstored', needs: zxid(0, 0), response: undefined },
 ]
 const event: Required<WatchEvent> = { type: 'deleted', path, zxid: zxid(1, 2), siblings: ['a'] }
 

@@ -144,7 +144,7 @@ function goesOn(place: Place, fault: StoreFault): Story {
       const failure = (call: Promise<unknown>) => call.then(undefined, error => error) as Promise<ZooKeeperError>
       const applied = failure(zk.set('/value', 1, { timeout: 8000 }))
       await fleet.pass(5000)
-      const refused = failure(zk.create('/refused', 1, { timeout: 3000 }))
+      const later = failure(zk.create('/later', 1, { timeout: 3000 }))
       const handled: unknown[] = []
       let runs = 0
       const handle = ({ value }: { readonly value: string | undefined }): void => {
@@ -166,15 +166,15 @@ function goesOn(place: Place, fault: StoreFault): Story {
         await fleet.pass(1000)
       }
       assert.deepEqual([runs, handled.toSorted()], [12, ['delayed', 'plain', 'throws', 'throws']])
-      const errors = [await applied, await refused]
+      const errors = [await applied, await later]
       assert.deepEqual(
         errors.map(({ code, outcome, message }) => [code, outcome, /wait for the store/.test(message)]),
         [
           ['CONNECTION_LOSS', 'unknown', true],
-          ['CONNECTION_LOSS', 'not-applied', true],
+          ['CONNECTION_LOSS', 'unknown', true],
         ],
       )
-      assert.deepEqual([states, await zk.exists('/refused'), await queue.size()], [['connected'], undefined, 0])
+      assert.deepEqual([states, await queue.size()], [['connected'], 0])
       if (place === 'follower') assert.ok(fleet.followers[0]!.reports('store-unavailable'))
     },
   }
@@ -182,7 +182,7 @@ function goesOn(place: Place, fault: StoreFault): Story {
 
 function keepsOrder(place: Place): Story {
   return {
-    name: `${ROW}: writes that a late store has refused take effect once and in order: ${place}`,
+    name: `${ROW}: the calls of a client take effect once and in order, however late the store is: ${place}`,
     async play(fleet) {
       const zk = await clientAt(fleet, place)
       await zk.create('/value', -1)
@@ -195,13 +195,18 @@ function keepsOrder(place: Place): Story {
         zk.create('/new/child'),
         zk.delete('/new/child'),
       ])
+      // Neither a release nor a read overtakes a write that waits.
+      const lease = await new Lock(zk, '/lock').acquire()
+      const guarded = zk.create('/guarded', 'under the lock')
+      await lease.release()
+      assert.equal((await new Lock(zk, '/lock').run(() => zk.get('/guarded'))).value, 'under the lock')
       for (let value = 1; value < 1500; value++) {
         writes.push(zk.set('/value', value))
         if (value === 100) fleet.heal()
         await fleet.pass(1)
       }
       const versions = (await Promise.all(writes)).map(({ version }) => version)
-      await pipelined
+      await Promise.all([pipelined, guarded])
       assert.equal(
         versions.findIndex((version, at) => version !== at + 1),
         -1,
@@ -265,6 +270,20 @@ export const waitingWrites = {
   outageRemote: goesOn('remote', storeFaults.refusing),
   orderAtFollower: keepsOrder('follower'),
   orderRemote: keepsOrder('remote'),
+  limit: {
+    name: `${ROW}: the writes that wait count against the limits of their client`,
+    async play(fleet) {
+      await clientAt(fleet, 'leader')
+      const zk = await fleet.leader.zk!.peer!.client({ codec: json, pendingCallsMax: 3 })
+      fleet.failStore(storeFaults.refusing)
+      const writes = ['/a', '/b', '/c'].map(path => zk.create(path))
+      await fleet.pass(500)
+      await assert.rejects(zk.create('/d'), { code: 'OVERLOADED' })
+      fleet.heal()
+      await Promise.all(writes)
+      await zk.create('/d')
+    },
+  },
   lostAnswer: {
     name: `${ROW}: a recipe that finds its write after a lost answer still waits for the store`,
     async play(fleet) {
