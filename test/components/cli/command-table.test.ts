@@ -63,7 +63,7 @@ describe('the table of commands', () => {
     })
 
   it('keeps the commas and colons of an id in an ACL', () => {
-    const entries = ['x509:CN=a,O=b:r', 'ip:::1:cdrwa', 'digest:a:b=:', 'auth::w']
+    const entries = ['x509:CN=a,O=b:r', 'ip:::1:cdrwa', `digest:a:${'b'.repeat(27)}=:`, 'auth::w']
     expect(parseAcl(entries.join()).map(formatAclEntry)).to.deep.equal(entries)
   })
 

@@ -134,7 +134,8 @@ describe('vivarium sync', function () {
     mkdirSync(join(folder, 'config'))
     const empty = await syncConfig('--once')
     expect([empty.code, empty.lines[0]?.split(':')[0]]).to.deep.equal([66, 'SOURCE_EMPTY'])
-    expect((await syncConfig('--once', '--allow-empty')).lines).to.deep.equal(['/config/a.json deleted'])
+    expect((await syncConfig('--once', '--allow-empty')).lines.join()).to.match(/^\/config\/a.json .* stays/)
+    expect((await syncConfig('--once', '--allow-empty', '--prune')).lines).to.deep.equal(['/config/a.json deleted'])
   })
 
   it('ends with 69 if no server answers, and says which it has tried', async () => {

@@ -66,11 +66,13 @@ describe('W16: a change with --wait', function () {
     expect(await listed('/config')).not.to.match(warning)
   })
 
-  it('refuses to empty an object, which is a warning without --wait', async () => {
+  it('refuses to empty an object, except with --allow-empty and without --wait', async () => {
     await gateway.create('/config', { retries: 3 })
-    await ends(run('set', '/config', '', '--wait'), 64, /write '{}'/)
+    await ends(run('set', '/config', ''), 64, /Write '{}', or add --allow-empty/)
+    await ends(run('set', '/config', '', '--allow-empty', '--wait'), 64, /write '{}'/)
     expect((await gateway.get('/config')).stat.version).to.equal(0)
-    await ends(run('set', '/config', ''), 0, /defaults/)
+    await ends(run('set', '/config', '', '--allow-empty'), 0, /^/)
+    expect((await gateway.exists('/config'))!.dataLength).to.equal(0)
   })
 
   const clientPort = { port: 0, host: '127.0.0.1' }

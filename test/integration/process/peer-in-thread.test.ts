@@ -49,7 +49,7 @@ describe('a peer in its own thread', function () {
     before(async () => {
       const ports = await freePorts(2)
       const members = { 1: `tcp://127.0.0.1:${ports[0]}`, 2: `tcp://127.0.0.1:${ports[1]}` }
-      const secret = Buffer.alloc(32, 's')
+      const secret = Buffer.from('the secret of this test')
       const transport = tcp({ port: ports[0]!, secret })
       secret.fill(0)
       const write = (line: string): void => {

@@ -106,7 +106,7 @@ describe('vivarium export and import', function () {
   it('keep the old file when an export fails', async () => {
     const file = join(folder, 'app.jsonl')
     writeFileSync(file, 'old')
-    await exits(2, ['export', '/missing', file, '--server', source.server])
+    await exits(2, ['export', '/missing', file, '--force', '--server', source.server])
     await exits(74, ['export', '/app', join(folder, 'no/file'), '--server', source.server])
     expect(readFileSync(file, 'utf8')).to.equal('old')
   })

@@ -23,7 +23,7 @@ export const checkFlags = {
 export const keyFlags = {
   'dry-run': { help: 'only asks the instances, and writes nothing' },
   force: {
-    help: 'writes although an instance cannot answer, none uses the key, or the value is empty or of another type',
+    help: 'writes although an instance cannot answer, none uses the key, or the value is empty or mistyped',
   },
   'wait-timeout': checkFlags['wait-timeout'],
 } as const

@@ -42,7 +42,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     ...waitFlags,
     wait: { help: 'like --once, and then waits until every instance has applied the changes' },
     ...checkFlags,
-    force: { help: 'replaces what other programs have written. With --check: writes although the check is incomplete' },
+    force: { help: 'replaces what other programs have written. With --check: also if the check is incomplete' },
     ...serverFlags,
     server: { ...serverFlags.server, help: 'HOST:PORT,…[/CHROOT], unix:SOCKET or the URL of a store' },
   },

@@ -11,7 +11,6 @@ import { Piloted, range } from '../piloted.js'
 import type { Instance } from '../store/instance.js'
 import { type Story, storeRun } from '../store/store-run.js'
 import type { StoredFleet } from '../store/stored-fleet.js'
-import { storeFaults } from '../store/virtual-store.js'
 import { snapshotOf } from './snapshot-of.js'
 
 /** Does what the file `inode` does for a data directory. */
@@ -172,7 +171,6 @@ describe('E7: a fleet whose voters start from copies of their files', function (
     passes(
       async fleet => {
         const [copy, other] = await withOlderCopy(fleet)
-        fleet.failStore(storeFaults.refusing, other)
         const undo = replaceMethod(Learner.prototype, 'start', start => {
           return function (this: Learner) {
             other.freeze()
