@@ -285,7 +285,7 @@ describe('W18: a change that the instances check', function () {
   it('lists an instance from which an ACL hides the path as without access', async () => {
     const acl = [{ perms: Permission.ALL, scheme: 'digest', id: digestOf('alice:secret') }]
     await gateway.create('/config', '{}', { acl })
-    await settings(orders, '/config', { defaults: { pool: 1 } })
+    await settings(orders, '/config', { defaults: { pool: 1 }, wait: false })
     await run('settings /config', 1, /no access +may not read .*ACL/)
   })
 

@@ -130,7 +130,7 @@ describe('W16: a change with --wait', function () {
 
   it('fails if an instance may not read the znode', async () => {
     await gateway.create('/config', {}, { acl: [{ scheme: 'ip', id: '127.0.0.1', perms: 31 }] })
-    await settings(await peer.client({ identities: [] }), '/config', { defaults: { retries: 2 } })
+    await settings(await peer.client({ identities: [] }), '/config', { defaults: { retries: 2 }, wait: false })
     await ends(set('/config', { retries: 3 }), 1, /may not read \/config/)
   })
 
