@@ -12,6 +12,8 @@ import { blockingCause, causeFields, type Health, withCause } from '../model/hea
 import { onAbort, waitFor } from '../platform/waits.js'
 
 const PATHS_SHOWN = 5
+/** Outlasts a stop. */
+const EXIT_WAIT_MS = 600_000
 
 function aclStep(path: string): string {
   return `An ACL hides ${path}. Give this instance a login that may read it`
@@ -22,11 +24,13 @@ export class StartedFirstLoad implements FirstLoad {
   readonly #internals: ClientInternals
   readonly #deadline: number
   readonly #stopping: AbortSignal
+  readonly #willExit: () => boolean
   readonly #missing = new Set<{ readonly path: string; readonly mirror: LoadingMirror | undefined }>()
 
   /** @param leftMs until the shared deadline. Undefined in a takeover. */
-  constructor(internals: ClientInternals, leftMs: number | undefined, stopping: AbortSignal) {
+  constructor(internals: ClientInternals, leftMs: number | undefined, stopping: AbortSignal, willExit: () => boolean) {
     this.#internals = internals
+    this.#willExit = willExit
     this.isTakingOver = leftMs === undefined
     this.#deadline = internals.clock.now() + (leftMs ?? 0)
     this.#stopping = stopping
@@ -43,7 +47,16 @@ export class StartedFirstLoad implements FirstLoad {
     if (!this.#paths.includes(path)) this.#internals.warn(message, fields)
     const release = this.keepUnready(path, mirror)
     mirror.ready.then(release, release)
-    if (!this.isTakingOver) await this.#until(path, () => mirror.ready, deadline, signal)
+    // In a takeover the data come only after `listen`, or after PM2 has given up waiting for that.
+    if (!this.isTakingOver || !Number.isFinite(deadline)) await this.#until(path, () => mirror.ready, deadline, signal)
+    // The caller's next read would throw. The timer lets the stop end the process, which would exit with 13 by itself.
+    if (mirror.state === 'loading' && !Number.isFinite(deadline) && this.#willExit())
+      await waitFor(
+        this.#internals.clock,
+        { ms: EXIT_WAIT_MS, isAwaited: true },
+        () => undefined,
+        () => undefined,
+      )
   }
 
   keepUnready(path: string, mirror?: LoadingMirror): () => void {

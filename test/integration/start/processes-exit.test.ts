@@ -54,6 +54,25 @@ const endings: Record<string, Ending> = {
   'an exit with a wrapped reallyExit': exitAfter(wrap('reallyExit'), false),
 }
 
+describe('an instance that waits for its settings', () => {
+  it('ends with 0 at a signal, and never gets them', () => {
+    const program = `
+      import { settings, start } from '${pathToFileURL(builtFile('lib', 'index.js'))}'
+      const zk = await start({ stopOnSignal: true })
+      const opened = settings(zk, '/config', { defaults: {} })
+      const watch = setInterval(() => {
+        if (!zk.health().causes.some(({ code }) => code === 'not-loaded')) return
+        clearInterval(watch)
+        process.kill(process.pid, 'SIGTERM')
+      }, 50)
+      console.log((await opened).value)`
+    const env = { VIVARIUM_CONNECT: `unix:${testFolder()}/absent`, VIVARIUM_LOG_LEVEL: 'error' }
+    const options = { env, encoding: 'utf8', timeout: 50_000 } as const
+    const { status, stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], options)
+    expect([status, stdout, stderr]).to.deep.equal([0, '', ''])
+  }).timeout(60_000)
+})
+
 describe('the only instance', function () {
   this.timeout(120_000)
 

@@ -58,7 +58,8 @@ describe('start', () => {
         peer: { clock: { ...steadyClock, now: () => steadyClock.now() + sleptMs } },
       })
       const shop = await settings(zk, '/shop', { defaults: { open: false }, timeout: 100 })
-      expect([zk.peer, shop.value]).to.deep.equal([undefined, { open: false }])
+      expect(zk.peer).to.equal(undefined)
+      expect(() => shop.value).to.throw('CONNECTION_LOSS')
       expect(zk.health()).to.include({ ok: false, safeToStop: true })
       expect(zk.health().reasons.join()).to.include(`no answer from tcp://127.0.0.1:${ports[1]}`)
       expect(await zk.metrics({ format: 'prometheus' })).to.include('vivarium_health_cause{cause="seed-silent"} 1')
