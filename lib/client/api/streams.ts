@@ -90,7 +90,8 @@ export interface ClientStreams<T> {
    * - It has the znodes that the client may read, also by an earlier or later `addAuth`.
    * - While an ACL hides `path` itself, the log has a warning. The mirror follows what it may still read. It keeps the
    *   last values of the rest, and is then `stale`.
-   * - If it has never read a znode because of an ACL, the call times out with NO_AUTH. Under `start()` it waits.
+   * - If it has never read a znode because of an ACL, it is `loading`, and reads throw NO_AUTH. Under `start()` the
+   *   call waits, and with `wait: true` it times out with NO_AUTH.
    *
    * @example
    * const config = await zk.mirror('/config', { codec: json })

@@ -1,6 +1,6 @@
 /** No call ignores an unknown option in silence, and each recipe says where it is. */
 import { expect } from 'chai'
-import { Subject } from 'rxjs'
+import { firstValueFrom, Subject } from 'rxjs'
 import { type Client, connect, consoleLogger, iterate, Peer, syncFolder } from '../../../lib/index.js'
 import { adminHandler, healthHandler, metricsHandler } from '../../../lib/monitoring/index.js'
 import { bridgeMetrics, bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
@@ -9,7 +9,7 @@ import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { Heard } from '../../support/refusal.js'
+import { refused } from '../../support/refusal.js'
 import { allCalls, type Call, endOf, type Subjects, subjectsAt } from './inventory.js'
 
 const merged = (own: object, options: object): never => ({ ...own, ...options }) as never
@@ -70,48 +70,31 @@ function otherCalls({ zk, peer, mirror, root }: Subjects): Record<string, Call> 
   }
 }
 
-/** Release 0.2 ignored their options, so they must not refuse any. */
-const WARNING = [
-  ...['Client.close', 'Lease.release', 'QueueItem.done', 'QueueItem.fail', 'Membership.update', 'Membership.leave'],
-  ...['PersistentNode.set', 'PersistentNode.close', 'Group', 'Barrier', 'data$', 'exists$', 'children$', 'subtree$'],
-  ...['memberList$', 'Mirror.value$', 'leader$', 'Peer.close'],
-]
-
 describe('options', () => {
   let ensemble: Ensemble
   let subjects: Subjects
-  let heard: Heard
-  const warnings = () => heard.lines.filter(line => line.includes('does not have these options'))
   beforeEach(async () => {
-    heard = new Heard()
-    ensemble = await openEnsemble(1, { logger: () => heard })
+    ensemble = await openEnsemble(1)
     subjects = await subjectsAt(ensemble, '/a')
   })
   afterEach(() => ensemble.close())
 
-  it('that are unknown are refused, or get one warning where release 0.2 ignored them', async () => {
+  it('that are unknown are refused', async () => {
     const calls = { ...allCalls(subjects), ...constructors(subjects.zk, '/b'), ...otherCalls(subjects) }
-    const warned: string[] = []
-    for (const [name, call] of Object.entries(calls)) {
-      const before = warnings().length
-      const end = await endOf(call, { tiemout: 5 })
-      if (end !== 'resolved') expect(end, name).to.be.oneOf(['BAD_ARGUMENTS', 'BAD_OPTIONS'])
-      else {
-        await endOf(call, { tiemout: 5 })
-        expect(warnings().length - before, name).to.equal(1)
-        warned.push(name)
-      }
-    }
-    expect(warned).to.have.members(WARNING)
+    for (const [name, call] of Object.entries(calls))
+      expect(await endOf(call, { tiemout: 5 }), name).to.be.oneOf(['BAD_ARGUMENTS', 'BAD_OPTIONS'])
   })
 
-  it('that are ignored are reported with the nearest known name', async () => {
+  it('that are unknown are reported with the nearest known name', async () => {
     const { zk, lease } = subjects
-    new recipes.Group(zk, '/b', { name: 'web-1' } as never)
-    new recipes.Barrier(zk, '/b', { acls: [] } as never)
-    Reflect.apply(zk.data$, zk, ['/b', { fresh: true }])
-    await lease.release({ timeoutMs: 5, singal: 1 } as never)
-    const meant = warnings().map(line => /Did you mean (.*)\?/.exec(line)?.[1])
+    const calls = [
+      () => new recipes.Group(zk, '/b', { name: 'web-1' } as never),
+      () => new recipes.Barrier(zk, '/b', { acls: [] } as never),
+      () => firstValueFrom(Reflect.apply(zk.data$, zk, ['/b', { fresh: true }])),
+      () => lease.release({ timeoutMs: 5, singal: 1 } as never),
+    ]
+    const errors = await Promise.all(calls.map(call => refused(async () => call(), 'BAD_ARGUMENTS')))
+    const meant = errors.map(({ message }) => /Did you mean (.*)\?/.exec(message)?.[1])
     expect(meant).to.deep.equal(['name of Group.join', 'acl', 'fresh of Client.get', 'timeout, signal'])
   })
 
@@ -131,7 +114,6 @@ describe('options', () => {
     await Reflect.apply(lease.release, lease, [new Event('abort')])
     await Reflect.apply(closed.close, closed, ['SIGTERM'])
     await Reflect.apply(peer.close, peer, [0])
-    expect(warnings()).to.deep.equal([])
   })
 
   it('go with a path, which every recipe shows', async () => {

@@ -87,7 +87,7 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     await adding
     const changes = await bench.run(firstValueFrom(unprivileged.changes$('/t')))
     expect(changes).to.have.property('znodes').that.has.keys('/t', '/t/b')
-    await bench.until(() => earlier[0]!.has('b') && earlier[1]!.has(''))
+    await bench.until(() => earlier[0]!.has('b') && earlier[1]!.state === 'live' && earlier[1]!.has(''))
     await unprivileged.set('/t/b', 'y')
     expect([earlier[0]!.get('b'), ...earlier.map(({ state }) => state)]).to.deep.equal(['y', 'live', 'live'])
   })

@@ -121,7 +121,7 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
     expect((await zk.exists('/a', { fresh: true }))?.version).to.equal(2)
   })
 
-  it('transact: C18: includes the reads and writes that its function has not awaited', async () => {
+  it('transact: C18: writes nothing if its function has not awaited its reads', async () => {
     const paths = ['/a', '/b', '/c']
     await zk.multi(paths.map(path => op.create(path, '100')))
     const transfer = async (view: TransactionView<string>) => {
@@ -132,9 +132,9 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
       })
     }
     await other.sync()
-    await Promise.all([zk, other, zk, other].map(each => each.transact(transfer)))
+    await Promise.all([zk, other, zk, other].map(each => refused(each.transact(transfer), 'BAD_ARGUMENTS')))
     await zk.sync()
-    expect(await Promise.all(paths.map(async path => (await zk.get(path)).value))).to.deep.equal(['92', '104', '104'])
+    expect(await Promise.all(paths.map(async path => (await zk.get(path)).value))).to.deep.equal(['100', '100', '100'])
   })
 
   it('transact: sets and deletes only the given version', async () => {

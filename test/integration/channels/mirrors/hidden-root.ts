@@ -24,7 +24,8 @@ export const hiddenRootSuite = suite('W17: a hidden root', ({ bench, it, simulat
     await owner.create('/config', '{ "retries": 5 }', hidden)
     await zk.sync()
     const config = await settings(zk, '/config', { defaults })
-    expect([config.state, config.value.retries]).to.deep.equal(['loading', 2])
+    expect(config.state).to.equal('loading')
+    expect(() => config.value).to.throw('NO_AUTH')
     await owner.setAcl('/config', OPEN_ACL_UNSAFE)
     await bench.until(() => config.state === 'live')
     expect(config.value.retries).to.equal(5)
@@ -101,9 +102,8 @@ export const hiddenRootSuite = suite('W17: a hidden root', ({ bench, it, simulat
     await owner.create('/tenants/a', '1')
     await owner.set('/tenants/a', '2')
     await bench.settle()
-    expect([mirror.state, mirror.get('a')]).to.deep.equal(
-      expected('mirrorsSeeAcls', bench) ? ['live', '2'] : ['loading', undefined],
-    )
+    if (!expected('mirrorsSeeAcls', bench)) return void expect(() => mirror.get('a')).to.throw('NO_AUTH')
+    expect([mirror.state, mirror.get('a')]).to.deep.equal(['live', '2'])
     await owner.setAcl('/tenants/a', CREATOR_ALL_ACL)
     await bench.settle()
     expect(mirror.has('a'), 'a child whose access is revoked').to.equal(false)
