@@ -39,6 +39,15 @@ describe('a new fleet', () => {
     for (const secret of [GOOD, PLACEHOLDER]) await (await open(secret)).close()
   })
 
+  it('begins from seeds and an empty store on one host, where each instance sees that the others run', async function () {
+    this.timeout(60_000)
+    const ports = await freePorts(3)
+    const seeds = { VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(), VIVARIUM_DATA_DIR: ':memory:' }
+    const env = { ...seeds, VIVARIUM_STORE: newStore(), VIVARIUM_SECRET: GOOD }
+    const all = await Promise.all(ports.map(port => member({ ...env, VIVARIUM_PEER_PORT: `${port}` })))
+    await all[0]!.create('/a').finally(() => Promise.all(all.map(zk => zk.close())))
+  })
+
   it('is refused with such a storeSecret', async () => {
     const options = { store: newStore(), bootstrap: 'single', dataDir: ':memory:', storeSecret: PLACEHOLDER } as const
     expect(await refusalOf(Peer.open({ ...options, transport: tcp({ port: 0 }) }))).to.include('storeSecret is a')
