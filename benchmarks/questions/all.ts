@@ -13,6 +13,7 @@ import { mirrorReads } from './client/mirror-reads.js'
 import { counting } from './counting.js'
 import { memory } from './ensemble/memory.js'
 import { sizes } from './ensemble/sizes.js'
+import { confirmed } from './everyday/confirmed.js'
 import { everyday } from './everyday/everyday.js'
 import { nodeVersions } from './everyday/node-versions.js'
 import { resident } from './everyday/resident.js'
@@ -34,6 +35,7 @@ import { moreWrites, writes } from './writes.js'
 
 export const questions: readonly (Question | FreshQuestion)[] = [
   everyday,
+  confirmed,
   roundTrip,
   resident,
   smallHeap,

@@ -4,13 +4,14 @@
  * - `figures` is a table, with the peers that are ahead in bold. `cpu` has the CPU time per operation of those figures.
  * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
  * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
+ *   Its last column says what survives a crash of all processes.
  * - `run` names the command, the machine and the programs behind those figures.
  * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
 import type { Figure } from '../question.js'
 import { type Row, rowsOf, shown } from './comparisons.js'
 import type { Report } from './page.js'
-import { cellsOf, figureText, IN_WORDS, type RatioColumn, UNSETTLED } from './table.js'
+import { type Column, cellsOf, figureText, IN_WORDS, SURVIVORS, UNSETTLED } from './table.js'
 
 const PLACE = /^<!-- (figures|cpu|sizes|summary|run): (.*) -->\n[\s\S]*?^<!-- end -->$/gm
 const COLUMNS = 120
@@ -102,11 +103,13 @@ function wrapped([first, ...others]: readonly string[]): string[] {
   return lines
 }
 
-function table(figures: readonly Figure[], ratios?: RatioColumn): string[] {
+function table(figures: readonly Figure[], ratios?: Column, last?: Column): string[] {
   if (figures.length === 0) return [NOT_MEASURED]
   const cell = (figure: Figure, { ahead }: Row) =>
     ahead.includes(figure) ? `**${figureText(figure)}**` : figureText(figure)
-  const lines = linesOf(cellsOf(rowsOf(figures), cell, ratios))
+  const rows = rowsOf(figures)
+  const added = last && [last.head, ...rows.map(last.text)]
+  const lines = linesOf(cellsOf(rows, cell, ratios).map((cells, at) => (added ? [...cells, added[at]!] : cells)))
   return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
 }
 
@@ -114,6 +117,7 @@ function summaryTable(figures: readonly Figure[]): string[] {
   return table(
     rowsOf(figures).flatMap(({ own, peers }) => (own ? [{ ...own, who: 'vivarium' }, ...peers] : [])),
     IN_WORDS,
+    SURVIVORS,
   )
 }
 

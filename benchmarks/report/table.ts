@@ -21,13 +21,14 @@ export function tableOf(figures: readonly Figure[]): string {
   return [...tables, ...(figures.some(({ isSettled }) => isSettled === false) ? [UNSETTLED] : [])].join('\n\n')
 }
 
-export interface RatioColumn {
+export interface Column {
   readonly head: string
   text(row: Row): string
 }
 
-const AS_NUMBERS: RatioColumn = { head: 'ratio', text: ({ ratio }) => ratioText(ratio) }
-export const IN_WORDS: RatioColumn = { head: 'beside the best other', text: ratioInWords }
+const AS_NUMBERS: Column = { head: 'ratio', text: ({ ratio }) => ratioText(ratio) }
+export const IN_WORDS: Column = { head: 'beside the best other', text: ratioInWords }
+export const SURVIVORS: Column = { head: 'survives a crash of all', text: survivorsInWords }
 
 /** The head and the rows. There is a column for each contestant that has a figure, and one for the ratios. */
 export function cellsOf(
@@ -69,6 +70,14 @@ function ratioInWords({ own, ratio }: Row): string {
   if (factor === 1 || (isAhead && low <= 1 && high >= 1)) return 'about the same'
   const [ahead, behind] = own.unit === 'MiB' ? ['less memory', 'more memory'] : ['faster', 'slower']
   return `${readable(factor)} × ${isAhead ? ahead : behind}`
+}
+
+/** Redis runs without a disk. PostgreSQL frees its locks with their connections, while the holders still work. */
+function survivorsInWords({ figures }: Row): string {
+  const isLock = figures[0]!.id.includes('lock')
+  const losers = figures.map(({ who }) => who).filter(who => who === 'Redis' || (isLock && who === 'PostgreSQL'))
+  const what = isLock ? 'mutual exclusion' : 'every write'
+  return losers.length === 0 ? what : `${what}, except in ${losers.join(' and ')}`
 }
 
 /** One sentence for each figure of a peer that is better than vivarium's. */

@@ -1,6 +1,7 @@
 /** Question: how fast are locks, settings and queues? It reads no `/proc`, so it does not need Linux. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { startBucket } from '../../../test/support/stores/bucket.js'
 import { type ContestOptions, inTurns } from '../../contest.js'
 import type { Contestant } from '../../contestants.js'
 import { LOOPBACK, leaderLast, THREE_VOTERS } from '../../ensembles/ensemble.js'
@@ -19,9 +20,12 @@ import { Service } from './service.js'
 
 export type ServiceName = ProductName | 'former'
 
+export const FAR_STORE_MS = 30
+
 const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
-  'in-memory': 'a crash of one instance loses no write; a crash of most may lose the last 5 s',
-  former: 'as in-memory, with the package of --former',
+  'in-memory': 'writes wait for a store in a directory; a crash of any or all instances loses no write',
+  former: 'the package of --former; with 0.11, a crash of most instances may lose the last 5 s',
+  'far-store': `as in-memory, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
   'on-disks': 'a crash of any or all instances loses no write',
   bare: 'as in-memory, but a lock is only a create and a delete, without a wait queue or a fence',
   etcd: 'three more servers; a crash of any or all loses no write',
@@ -58,15 +62,22 @@ export function measureServices(
   all: readonly Measurement[],
   options: ContestOptions,
 ): Promise<Figure[]> {
-  return withServices(Object.keys(AT_A_CRASH) as ServiceName[], options, async services => {
-    const figures: Figure[] = []
-    const chosen = all.filter(({ rows }) => rows.some(([id]) => options.rows?.includes(id) ?? true))
-    for (const each of chosen) figures.push(...(await measure(table, each, services, options)))
-    return figures
-  })
+  return withServices(
+    [...variants(options, 'on-disks', 'bare'), 'in-memory', 'PostgreSQL'],
+    options,
+    async services => {
+      const figures: Figure[] = []
+      const chosen = all.filter(({ rows }) => rows.some(([id]) => options.rows?.includes(id) ?? true))
+      for (const each of chosen) figures.push(...(await measure(table, each, services, options)))
+      return figures
+    },
+  )
 }
 
-/** Runs a service for each of these products that is installed, until `ask` has ended. */
+/** The default run leaves these out. */
+export const variants = ({ isBrief }: ContestOptions, ...names: ServiceName[]) => (isBrief ? [] : names)
+
+/** Runs a service for each of these products that is installed, and for etcd and Redis, until `ask` has ended. */
 export async function withServices(
   names: readonly ServiceName[],
   options: ContestOptions,
@@ -79,8 +90,13 @@ export async function withServices(
   progress('starting the services')
   const folder = await temporaryFolder()
   const own = (['in-memory', 'on-disks', 'bare'] as const)
-    .filter(name => names.includes(name) && (name === 'in-memory' || !options.isBrief))
+    .filter(name => names.includes(name))
     .map((name): Prepared => ({ name, places: [join(folder, name)], programs: [vivariumProgram()] }))
+  if (names.includes('far-store')) {
+    const bucket = await startBucket({ delayMs: FAR_STORE_MS })
+    const stop = async () => bucket[Symbol.dispose]()
+    own.push({ name: 'far-store', places: ['s3://bucket/benchmark'], programs: [vivariumProgram()], stop })
+  }
   if (options.former !== undefined) {
     const place = join(folder, 'former')
     const { program, version } = await formerInstance(options.former, place)

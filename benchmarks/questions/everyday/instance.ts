@@ -114,6 +114,11 @@ const steps = {
   reads: (pace: Pace) => repeat(pace, () => product.read()),
   updates: (pace: Pace) => repeat(pace, () => product.update()),
   sets: (pace: Pace) => repeat(pace, () => product.set(monotonicMs())),
+  /** Of 100 bytes, to one key for each call in flight. */
+  writes: (pace: Pace) =>
+    repeat(pace, () =>
+      product.write!(`key-${position}-${++names % (pace.inFlight ?? 1)}`, ''.padEnd(100, `${Math.random()}`)),
+    ),
   async work(concurrency: number) {
     put ??= await product.queue!(arrived, concurrency)
   },

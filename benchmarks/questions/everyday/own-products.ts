@@ -1,21 +1,31 @@
-/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store in a directory. */
+/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { settings, start } from '../../../lib/index.js'
 import { Lock, Queue } from '../../../lib/recipes/index.js'
+import { freePorts } from '../../../test/support/free-ports.js'
 import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.js'
 
 export const ownProducts = {
-  'in-memory': (folder, changed) => withRecipes(folder, changed),
-  'on-disks': (folder, changed) => withRecipes(folder, changed, join(folder, `data-${process.pid}`)),
+  'in-memory': (folder, changed) => withRecipes(inFolder(folder), changed),
+  'far-store': async (url, changed) =>
+    withRecipes(
+      { VIVARIUM_STORE: url, VIVARIUM_PEER_PORT: `${(await freePorts(1))[0]}`, VIVARIUM_STORE_LEASE_MS: '20000' },
+      changed,
+    ),
+  'on-disks': (folder, changed) =>
+    withRecipes({ ...inFolder(folder), VIVARIUM_DATA_DIR: join(folder, `data-${process.pid}`) }, changed),
   bare,
 } satisfies Record<string, OpenProduct>
 
-async function member(folder: string, dataDir?: string) {
+type Variables = Readonly<Record<string, string>>
+
+const inFolder = (folder: string): Variables => ({ VIVARIUM_STORE: pathToFileURL(join(folder, 'store')).href })
+
+async function member(variables: Variables) {
   const env = {
-    VIVARIUM_STORE: pathToFileURL(join(folder, 'store')).href,
-    VIVARIUM_DATA_DIR: dataDir,
+    ...variables,
     VIVARIUM_ADDRESS: '127.0.0.1',
     VIVARIUM_SECRET: 'the secret of a benchmark',
     VIVARIUM_LOG_LEVEL: 'error',
@@ -30,8 +40,8 @@ async function member(folder: string, dataDir?: string) {
   return { zk, common: { ensemble, update, read: () => zk.get('/config') } }
 }
 
-async function withRecipes(folder: string, changed: Listener, dataDir?: string): Promise<Product> {
-  const { zk, common } = await member(folder, dataDir)
+async function withRecipes(variables: Variables, changed: Listener): Promise<Product> {
+  const { zk, common } = await member(variables)
   const config = await settings(zk, '/config', { defaults: { value: 0 } })
   await zk.create('/config', { value: 0 }, { ifMissing: true })
   config.value$.subscribe(({ value }) => changed(value))
@@ -68,7 +78,7 @@ async function withRecipes(folder: string, changed: Listener, dataDir?: string):
 
 /** The floor for the recipes: one create and one delete, without a wait queue, a lease or a fence. */
 async function bare(folder: string, changed: Listener): Promise<Product> {
-  const { zk, common } = await member(folder)
+  const { zk, common } = await member(inFolder(folder))
   await zk.create('/config', 0, { ifMissing: true })
   zk.data$('/config').subscribe(({ value }) => changed(Number(value)))
   const take = (path: string) =>

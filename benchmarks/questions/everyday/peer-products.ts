@@ -55,6 +55,8 @@ async function postgres(connectionString: string, changed: Listener): Promise<Pr
     .query('listen config')
   await pool.query("create table if not exists config as select '0'::text as value")
   await pool.query('create table if not exists counter as select 0 as value')
+  await pool.query('create table if not exists entries (key text primary key, value text)')
+  const put = { name: 'put', text: 'insert into entries values ($1, $2) on conflict (key) do update set value = $2' }
   const set = { name: 'set', text: "update config set value = $1 returning pg_notify('config', value)" }
   async function update(by = 1) {
     const client = await pool.connect()
@@ -72,6 +74,7 @@ async function postgres(connectionString: string, changed: Listener): Promise<Pr
       return () => call('pg_advisory_unlock').then(() => client.release())
     },
     set: value => pool.query({ ...set, values: [value] }),
+    write: (key, value) => pool.query({ ...put, values: [key, value] }),
     read: () => pool.query({ name: 'read', text: 'select value from config' }),
     update,
     async share() {

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { ContestOptions } from '../../contest.js'
 import { bareMiB, type Memory, memoryMiB, peaksDuring } from '../../machine.js'
 import type { Figure, FreshQuestion } from '../../question.js'
-import { type ServiceName, withServices } from './everyday.js'
+import { type ServiceName, variants, withServices } from './everyday.js'
 import type { Service } from './service.js'
 
 /** V8 collects once some 8 s after a start. */
@@ -25,38 +25,42 @@ export const resident: FreshQuestion = {
   title: 'How much resident memory does an instance need, at rest and under a steady load?',
   byDefault: true,
   askFresh: options =>
-    withServices(['in-memory', 'on-disks', 'etcd', 'Redis'], options, async (services, serverPids) => {
-      const bare = bareMiB()
-      const figures: Figure[] = []
-      await pause(REST_MS)
-      const measure = async ([who, service]: readonly [ServiceName, Service]): Promise<void> => {
-        const add = (id: string, when: string, memoryOf: (pid: number) => Memory): void => {
-          for (const { kind, suffix, name } of KINDS) {
-            const row = (rowId: string, what: string, mib: number): Figure => {
-              return { id: rowId + suffix, table: 'resident', what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+    withServices(
+      ['in-memory', ...variants(options, 'on-disks'), 'etcd', 'Redis'],
+      options,
+      async (services, serverPids) => {
+        const bare = bareMiB()
+        const figures: Figure[] = []
+        await pause(REST_MS)
+        const measure = async ([who, service]: readonly [ServiceName, Service]): Promise<void> => {
+          const add = (id: string, when: string, memoryOf: (pid: number) => Memory): void => {
+            for (const { kind, suffix, name } of KINDS) {
+              const row = (rowId: string, what: string, mib: number): Figure => {
+                return { id: rowId + suffix, table: 'resident', what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+              }
+              const instances = service.pids.map(pid => memoryOf(pid)[kind] - bare[kind])
+              const servers = serverPids(who).map(pid => memoryOf(pid)[kind])
+              const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
+              figures.push(
+                row(id, `${name} of one instance, ${when}`, Math.max(...instances)),
+                row(`${id}-all`, `total ${name} of three instances and any separate servers, ${when}`, all),
+              )
             }
-            const instances = service.pids.map(pid => memoryOf(pid)[kind] - bare[kind])
-            const servers = serverPids(who).map(pid => memoryOf(pid)[kind])
-            const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
-            figures.push(
-              row(id, `${name} of one instance, ${when}`, Math.max(...instances)),
-              row(`${id}-all`, `total ${name} of three instances and any separate servers, ${when}`, all),
-            )
           }
+          options.progress(`rss · ${who}`)
+          add('resident-rest', 'at rest', memoryMiB)
+          if (options.rows !== undefined) return
+          const pids = [...service.pids, ...serverPids(who)]
+          const peaks = await peaksDuring(pids, () => steadyLoad(service, loadOf(options)))
+          add('resident-peak', 'peak under load', pid => peaks.get(pid)!)
         }
-        options.progress(`rss · ${who}`)
-        add('resident-rest', 'at rest', memoryMiB)
-        if (options.rows !== undefined) return
-        const pids = [...service.pids, ...serverPids(who)]
-        const peaks = await peaksDuring(pids, () => steadyLoad(service, loadOf(options)))
-        add('resident-peak', 'peak under load', pid => peaks.get(pid)!)
-      }
-      // The load of etcd and Redis fits the cores together, which saves the time of one.
-      const isPeer = ([who]: readonly [ServiceName, Service]) => who === 'etcd' || who === 'Redis'
-      for (const each of services) if (!isPeer(each)) await measure(each)
-      await Promise.all([...services].filter(isPeer).map(measure))
-      return figures
-    }),
+        // The load of etcd and Redis fits the cores together, which saves the time of one.
+        const isPeer = ([who]: readonly [ServiceName, Service]) => who === 'etcd' || who === 'Redis'
+        for (const each of services) if (!isPeer(each)) await measure(each)
+        await Promise.all([...services].filter(isPeer).map(measure))
+        return figures
+      },
+    ),
 }
 
 /** A hundred times `--seconds`, up to the length of `LOAD`. */

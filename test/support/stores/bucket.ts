@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
+import { setTimeout as pause } from 'node:timers/promises'
 
 export interface Reply {
   readonly status: number
@@ -20,6 +21,8 @@ export interface Behaviour {
   readonly first?: Reply
   /** How far its clock is ahead of this machine's. It refuses a request whose time is off by over 15 minutes. */
   readonly aheadMs?: () => number
+  /** Each answer is late by this time. */
+  readonly delayMs?: number
   /** Answers each PUT. `write` performs it. */
   readonly onPut?: (write: () => Reply) => Reply
 }
@@ -70,6 +73,7 @@ export async function startBucket(behaviour: Behaviour, now = () => performance.
     const time = Date.now() + (behaviour.aheadMs?.() ?? 0)
     const perform = () => (request.method === 'PUT' ? onPut(() => answer(request, sent)) : answer(request, sent))
     const reply = Math.abs(signedAt(request) - time) > SKEW_MS_MAX ? refusal(403, 'RequestTimeTooSkewed') : perform()
+    if (behaviour.delayMs !== undefined) await pause(behaviour.delayMs)
     response.writeHead(reply.status, { date: new Date(time).toUTCString(), ...reply.headers }).end(reply.body)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

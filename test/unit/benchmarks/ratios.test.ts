@@ -77,7 +77,7 @@ describe('a page with places for figures', () => {
   it('says in a summary which way each ratio goes, and claims no lead that a round lacks', () => {
     const words = (rounds: number[], more: Partial<Figure> = {}) => {
       const both = reportOf(figure('in-memory', rounds, more), figure('etcd', [100], more))
-      return /([^|]*) \|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
+      return /([^|]*)\|[^|]* \|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
     }
     const memory = { better: 'lower', unit: 'MiB' } as const
     expect([words([700]), words([6])]).to.eql(['7 × faster', '17 × slower'])
@@ -191,7 +191,8 @@ describe('a page with places for figures', () => {
     const lock = (who: Figure['who'], value: number) => figure(who, [value], { id: 'lock', what: 'locks' })
     const locks = reportOf(lock('in-memory', 10), lock('bare', 90), lock('Redis', 50))
     expect(filledPage('<!-- summary: lock -->\n<!-- end -->', [locks])).to.include(
-      '| | vivarium | Redis | beside the best other |\n| --- | --- | --- | --- |\n| locks (/s) | 10 | **50** | 5 × slower |',
+      '| | vivarium | Redis | beside the best other | survives a crash of all |\n| --- | --- | --- | --- | --- |\n' +
+        '| locks (/s) | 10 | **50** | 5 × slower | mutual exclusion, except in Redis |',
     )
   })
 })
