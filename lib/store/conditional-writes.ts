@@ -40,7 +40,8 @@ interface Progress {
 const interrupted = new WeakMap<Store, Progress>()
 
 /**
- * Takes six calls and 27 for the races, and tries every permission that a member needs for objects. A failed delete is only logged.
+ * Takes six calls and 27 for the races, and tries every permission that a member needs for objects.
+ * A failed delete is only logged.
  * Rejects with BAD_OPTIONS if the store is unfit, and with STORE_FAILED if it does not answer or refuses.
  */
 export async function checkConditionalWrites(store: Store, limits: CheckOptions): Promise<void> {

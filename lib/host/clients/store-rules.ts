@@ -43,8 +43,8 @@ export function neededBy(request: ZnodeWrite, response: Response, changes: Chang
 }
 
 /**
- * Whether the request would add a lasting txn, as far as this replica can tell. Deletes alone are never refused, because
- * a full store may need them.
+ * Whether the request would add a lasting txn, as far as this replica can tell. Deletes alone are never refused,
+ * because a full store may need them.
  */
 export function needsStore(request: ZnodeWrite, tree: DataTree): boolean {
   return stepsOf(request).some(step => {
