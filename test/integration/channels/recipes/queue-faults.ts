@@ -4,6 +4,7 @@ import { filter, firstValueFrom } from 'rxjs'
 import { json, op, raw, ZooKeeperError } from '../../../../lib/index.js'
 import { Queue } from '../../../../lib/recipes/index.js'
 import { resultOf } from '../../../support/peers/observations.js'
+import { shareStubsWithRecipes } from '../../../support/peers/one-view.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'
 
@@ -60,6 +61,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
 
   it('leaves no reservation of a failed put, even if its deletion is lost', async () => {
     const zk = await bench.client(1, { codec: json })
+    shareStubsWithRecipes(zk)
     const remove = zk.delete.bind(zk)
     let lost = 0
     Object.assign(zk, {
