@@ -5,7 +5,7 @@ import type { Stat } from '../../../client/values/stat.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Verdict } from '../../../model/messages/consumers.js'
 import type { Call } from '../../command.js'
-import { WAIT_MS } from './settings.js'
+import { WAIT_MS } from '../settings/settings.js'
 
 const CHECK_MS = 5000
 

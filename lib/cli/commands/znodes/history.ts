@@ -14,8 +14,8 @@ import { formatId } from '../../../model/ids.js'
 import { difference } from '../../../monitoring/admin/page/line-difference.js'
 import { command, OPTIONAL_PATH, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
+import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from '../settings/settings.js'
 import { reader, readFlags } from './read.js'
-import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from './settings.js'
 import { valueFields } from './znode-value.js'
 
 type State = PastData<Uint8Array> | undefined

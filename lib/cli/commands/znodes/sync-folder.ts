@@ -12,8 +12,8 @@ import { command, PATH, refuse } from '../../command.js'
 import { UNAVAILABLE, USAGE } from '../../exit-codes.js'
 import type { Output } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
+import { awaitInstances, checkWait, waitFlags } from '../settings/settings.js'
 import { askInstances, type CheckCall, checkFlags, passes, printVerdict } from './check-flag.js'
-import { awaitInstances, checkWait, waitFlags } from './settings.js'
 
 const exitCodes: Partial<Record<ErrorCode, number>> = {
   BAD_ARGUMENTS: USAGE,

@@ -13,9 +13,9 @@ import { TIMER_MS_MAX } from '../../../model/timing.js'
 import { parentOf } from '../../../model/tree/path.js'
 import { command, type FlagValues, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
+import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from '../settings/settings.js'
 import { parseAcl } from './acl-text.js'
 import { askInstances, type CheckCall, checkFlags, passes, printVerdict, requireUnchanged } from './check-flag.js'
-import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from './settings.js'
 import { emptyFlag, givenValue, VALUE, valueFlags } from './znode-value.js'
 
 export const versionFlag = {

@@ -17,8 +17,8 @@ import type { Stat } from '../../../client/values/stat.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { joinPath } from '../../../model/tree/path.js'
 import { refuse } from '../../command.js'
-import { overtaken, requireUnchanged } from './check-flag.js'
-import { withField, withoutField } from './json-edit.js'
+import { overtaken, requireUnchanged } from '../znodes/check-flag.js'
+import { withField, withoutField } from '../znodes/json-edit.js'
 
 interface Znode {
   readonly path: string

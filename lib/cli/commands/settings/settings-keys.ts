@@ -1,7 +1,7 @@
 /** `vivarium settings get`, `set` and `unset`. */
 import { command, PATH, subcommand } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
-import { keyFlags } from './check-flag.js'
+import { keyFlags } from '../znodes/check-flag.js'
 
 const shared = {
   name: 'settings',

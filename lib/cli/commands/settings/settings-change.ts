@@ -10,7 +10,7 @@ import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '.
 import type { ConsumerState, KeyType } from '../../../model/messages/consumers.js'
 import { nearest } from '../../../platform/nearest.js'
 import { type Call, refuse } from '../../command.js'
-import { askInstances, type keyFlags, passes, printVerdict } from './check-flag.js'
+import { askInstances, type keyFlags, passes, printVerdict } from '../znodes/check-flag.js'
 import { awaitInstances } from './settings.js'
 import { SettingsDraft } from './settings-draft.js'
 
