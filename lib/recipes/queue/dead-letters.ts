@@ -86,7 +86,7 @@ export async function discard(context: QueueContext, id: string, signal: AbortSi
   await write(context, [...removalSteps(layout, item, acl), ...keyRemovalSteps(layout, item)], signal)
 }
 
-/** For each batch, the steps of `putBack`. A letter is only removed if its entry is gone, or its key has a later item. */
+/** The steps of `putBack`, by batch. A letter is only removed if its entry is gone, or its key has a later item. */
 export async function putBackSteps(
   context: QueueContext,
   batches: readonly ItemState[][],

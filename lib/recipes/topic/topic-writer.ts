@@ -85,7 +85,7 @@ export class TopicWriter {
     this.#isWriting = true
     // Messages of the same event-loop turn join the first write.
     await undefined
-    // A write that does not wait is not refused in an outage. So only the messages that waited at a confirmation go ahead.
+    // A write that does not wait is not refused in an outage. So only messages that waited at a confirmation go on.
     for (let ahead = 0; this.#waiting.size > 0; ) {
       const batch = this.#nextBatch()
       ahead -= batch.length

@@ -43,6 +43,7 @@ export async function contentsOfQueue(
   const delays = delayed > 0 && delayed <= LISTED_MAX ? await namesAt(reads, layout.delayed) : []
   // A put on a running item changes no child of `entries`. That item waits once it has lost its lock.
   const [ofEntries, ofLocks] = [stats[0]!.pzxid, stats[1]!.pzxid]
+  // biome-ignore lint/complexity/useMathMinMax: Math.max takes no bigint
   const upTo = { items: formatId(ofEntries > ofLocks ? ofEntries : ofLocks), letters: formatId(stats[3]?.pzxid ?? 0n) }
   const [delayEnds, pausedAt] = [delays.map(endOfDelay), stats[4]?.ctime]
   return { entries, taken, delayed, dead, delayEnds, pausedAt, upTo, oldest: Number.POSITIVE_INFINITY }

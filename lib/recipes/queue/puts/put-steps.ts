@@ -10,7 +10,7 @@ import type { QueueContext } from '../queue-context.js'
 import { addsItem, type KeyState, putSteps, readKeys } from '../queue-keys.js'
 import { delayedEntry, entryPrefix, lengthData } from '../queue-layout.js'
 
-export interface PutTerms {
+export interface CheckedPutOptions {
   readonly priority: number
   /** In ms. */
   readonly delay: number
@@ -18,7 +18,7 @@ export interface PutTerms {
   readonly hash: string | undefined
 }
 
-export interface Put<T> extends PutTerms {
+export interface Put<T> extends CheckedPutOptions {
   readonly values: readonly T[]
   readonly signal: AbortSignal
   /** The encoded values. Each put of a shared write has them. */

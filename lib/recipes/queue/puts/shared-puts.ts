@@ -16,7 +16,7 @@ import { endIfWithoutWait, inDoubt, isUnknown } from '../../lease/scope.js'
 import type { AnyClient } from '../../lease/znodes.js'
 import { batchBytesMax, GroupCommit, stepBytes } from '../batches.js'
 import type { QueueContext } from '../queue-context.js'
-import type { Put, PutTerms } from './put-steps.js'
+import type { CheckedPutOptions, Put } from './put-steps.js'
 import { QueueWriter } from './queue-writer.js'
 import { WaitingPuts } from './waiting-puts.js'
 
@@ -63,7 +63,7 @@ export class SharedPuts<T> {
    */
   put(
     values: readonly T[],
-    { priority, delay, hash }: PutTerms,
+    { priority, delay, hash }: CheckedPutOptions,
     signal: AbortSignal,
     earlier: Promise<unknown> | undefined,
   ): Promise<void> {
