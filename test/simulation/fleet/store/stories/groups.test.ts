@@ -152,6 +152,23 @@ const stories: StoryWithMutant[] = [
     mutants: { 'groups have no pace': () => replaceMethod(Pace.prototype, 'countGroup', () => () => {}) },
   },
   {
+    name: 'writers that await each write share one group, and do not wait for two',
+    async play(fleet) {
+      await fleet.begin(3)
+      fleet.application.isIdle = true
+      const clients = await Promise.all(fleet.wanted.map(({ machine }) => machine.client<Uint8Array>({})))
+      fleet.failStore(() => ({ effectMs: 30, answerMs: 60 }))
+      const until = fleet.time.now() + 3000
+      let count = 0
+      const repeat = async (zk: Client<Uint8Array>, path: string) => {
+        for (; fleet.time.now() < until; count++) await zk.set(path, fleet.random.bytes(10), { upsert: true })
+      }
+      await Promise.all(clients.flatMap((zk, at) => [0, 1, 2, 3].map(lane => repeat(zk, `/key-${at}-${lane}`))))
+      fleet.check(ROW, count < 12 * (3000 / 80) && `12 writers make ${count} writes in 3 s`)
+    },
+    mutants: { 'a group follows the last one at once': () => replaceMethod(Pace.prototype, 'gather', () => () => {}) },
+  },
+  {
     name: 'a tree near the limit of the store cannot grow, and takes overwrites and deletes',
     async play(fleet) {
       fleet.store.maxBytes = 16_384
