@@ -20,7 +20,7 @@ import { jsonReading } from './readings.js'
 
 /** The decoded content of a znode with the text that it was read from, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly source?: string; readonly error?: undefined }
+  | { readonly value: unknown; readonly source?: string; readonly isUnmarked?: boolean; readonly error?: undefined }
   | { readonly error: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
@@ -33,9 +33,11 @@ export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
 
 /** Wraps the application's codec. */
 export function contentBy(codec: Codec<unknown>): Codec<Content> {
-  const chosen = (bytes: Uint8Array) =>
-    withoutSchema(codec) === json ? text.encode(withoutMarked(text.decode(bytes))) : bytes
-  return contentOf(codec.name, bytes => ({ value: codec.decode(chosen(bytes)) }))
+  return contentOf(codec.name, bytes => {
+    if (withoutSchema(codec) === json) return { value: codec.decode(text.encode(withoutMarked(text.decode(bytes)))) }
+    const value = codec.decode(bytes)
+    return { value, isUnmarked: isPlainObject(value) }
+  })
 }
 
 function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Content> {
@@ -70,7 +72,8 @@ export function putTree(
     if (znode === undefined || content === undefined) continue
     const names = name === '' ? [] : name.split('/')
     const at = name === '' ? path : joinPath(path, name)
-    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime, isYaml: isYamlFile(at) }
+    const isUnmarked = content.error === undefined && content.isUnmarked === true
+    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime, isYaml: isYamlFile(at), isUnmarked }
     if (content.error !== undefined) issues.push({ path: names, message: `the znode ${at} ${content.error}` })
     else if (name === '' && content.value !== undefined && !isPlainObject(content.value))
       issues.push({ path: names, message: `the znode ${at} has no object` })
