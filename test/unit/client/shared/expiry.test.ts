@@ -210,7 +210,26 @@ describe('a shared map whose entries expire', () => {
     expect(message).to.match(/BAD_ARGUMENTS.*returned nothing.*is missing.*throw/)
   })
 
-  it('warns once of an expiresAt that counts from the present time', async () => {
+  it('refuses a write if expiresAt counts from Date.now()', async () => {
+    const map = await sharedMap<{ until?: number }>(world.zk, '/m', {
+      expiresAt: ({ until }) => until ?? Date.now() + 1000,
+    })
+    await map.set('a', { until: now() + HOUR })
+    for (const write of [() => map.set('b', {}), () => map.update('b', () => ({}))])
+      expect((await rejectionOf(write())).message).to.match(/^BAD_ARGUMENTS.*counts from the present.*use ttl/)
+    expect([...map.keys()]).to.deep.equal(['a'])
+  })
+
+  it('takes a lifetime from a setting that changes', async () => {
+    let lifetime = MINUTE
+    const map = await open({ expiresAt: time => time + lifetime })
+    await map.set('a', now())
+    lifetime = HOUR
+    await map.set('b', now())
+    expect([...map.keys()]).to.deep.equal(['a', 'b'])
+  })
+
+  it('warns once of an expiresAt that counts from another clock', async () => {
     await (await open({ expiresAt: ms => now() + ms })).set('a', 500)
     await advance(3000)
     expect(world.warnings.map(text => text.includes('use ttl'))).to.deep.equal([true])
