@@ -121,6 +121,30 @@ describe('transact', () => {
         expect(tree()['/bob']).to.equal(kind === 'writes' ? '2' : '20')
       })
 
+  it('commits beside a read that only a finally follows', async () => {
+    let hasEnded = false
+    await w.zk.transact(view => {
+      void view.get('/ann').finally(() => (hasEnded = true))
+      view.set('/bob', '21')
+    })
+    expect([hasEnded, tree()['/bob']]).to.deep.equal([true, '21'])
+  })
+
+  it('commits nothing if code waits for a read behind a finally, or if that uses the view', async () => {
+    const others = [
+      (view: View) => view.get('/ann').finally(() => view.set('/ann', '11')),
+      async (view: View) => void (await view.get('/ann').finally(() => undefined)),
+    ]
+    for (const other of others) {
+      const call = w.zk.transact(view => {
+        void other(view)
+        view.set('/bob', '21')
+      })
+      await refused(call, 'BAD_ARGUMENTS')
+    }
+    expect(tree()).to.include({ '/ann': '10', '/bob': '20' })
+  })
+
   it('does not run again for what it has not read', async () => {
     let runs = 0
     await w.zk.transact(async view => {
