@@ -8,7 +8,7 @@ import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import { Chroot } from '../../client/values/chroot.js'
 import { badArguments } from '../../client/values/client-options.js'
 import type { Stat } from '../../client/values/stat.js'
-import { hasCode } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { LOSSES_MAX, type LossyRestore, lossesBetween } from '../../model/messages/durability.js'
 import type { Acl } from '../../model/tree/acl.js'
@@ -72,11 +72,16 @@ export class IdBlocks {
       internals.durability.report(ZERO, signal),
       this.#readOrCreate(signal),
     ])
+    if (lossesSince(stat, losses).some(each => each.lacksStored)) {
+      const why = 'the fleet was restored from a damaged or outdated backup, so ids may repeat'
+      const remedy = 'Set this counter to the highest id that may be in use, as with vivarium set'
+      throw new ZooKeeperError('INVALID_DATA', `IdAllocator ${this.#path}: ${why}. ${remedy}`, { path: this.#path })
+    }
     const last = value + reservesIn(lossesSince(stat, losses)) * RESERVE + size
     if (!Number.isSafeInteger(last))
       throw badArguments(`IdAllocator ${this.#path}: the ids would exceed the safe integer range`, this.#path)
     // A new counter may replace one that the restore has lost.
-    const damaged = (stat.version === 0 ? losses : lossesSince(stat, losses)).filter(each => each.lacksStored)
+    const damaged = stat.version === 0 ? losses.filter(each => each.lacksStored) : []
     this.#warn(damaged, 'the fleet was restored from a damaged or outdated backup')
     // A write in flight can outlast a recovery. It would then hide that loss from all allocators.
     const steps = [
@@ -117,6 +122,6 @@ function lossesSince({ mzxid }: Stat, losses: readonly LossyRestore[]): readonly
 
 /** An entry without a time stands for any number of restores. Release 0.11 waited for the store after LOSSES_MAX. */
 function reservesIn(losses: readonly LossyRestore[]): number {
-  const unsafe = losses.filter(({ hasWaited, lacksStored }) => !hasWaited || lacksStored)
+  const unsafe = losses.filter(({ hasWaited }) => !hasWaited)
   return unsafe.reduce((sum, { at }) => sum + (at === undefined ? LOSSES_MAX : 1), 0)
 }

@@ -2,10 +2,11 @@ import { expect } from 'chai'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { type Client, ZooKeeperError } from '../../../../lib/index.js'
 import type { LossyRestore } from '../../../../lib/model/messages/durability.js'
-import { MAX_EPOCH, ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { MAX_EPOCH, ZERO, zxid, zxidFromBigint } from '../../../../lib/model/zxid.js'
 import { count } from '../../../../lib/recipes/counters/counter-writer.js'
 import { IdAllocator } from '../../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
+import { refused } from '../../../support/refusal.js'
 
 /** Gives the client the reports of a fleet with a store. The check of the member list goes to the root. */
 function withStore(zk: Client, losses: LossyRestore[], stored = async (): Promise<void> => undefined) {
@@ -41,20 +42,27 @@ describe('the blocks of ids', () => {
     ['a crash of this release', { at: 1, hasWaited: true }, { id: 6, warnings: 0 }],
     ['a crash of release 0.11', { at: 1 }, { id: 1_000_006, warnings: 0 }],
     ['an inferred restore, which may hide others', {}, { id: 16_000_006, warnings: 0 }],
-    [
-      'a restore that lacks stored writes',
-      { at: 1, hasWaited: true, lacksStored: true },
-      { id: 1_000_006, warnings: 1 },
-    ],
   ] as const
   for (const [name, loss, expected] of restores)
-    it(`A21: rule out a repeat or warn, after ${name}`, async () => {
+    it(`A21: rule out a repeat after ${name}`, async () => {
       await using ensemble = await openEnsemble(1)
       const zk = await chrooted(ensemble)
       await zk.withCodec(count).create('/ids', 5)
       const { warnings } = withStore(zk, [{ kept: zxid(MAX_EPOCH - 1, 0), epoch: MAX_EPOCH, ...loss }])
       expect({ id: await new IdAllocator(zk, '/ids').next(), warnings: warnings.length }).to.deep.equal(expected)
     })
+
+  it('A21: are refused after a restore that lacks stored writes, until the counter is set', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    await zk.withCodec(count).create('/ids', 5)
+    const loss = { kept: ZERO, epoch: MAX_EPOCH, at: 1, hasWaited: true, lacksStored: true }
+    withStore(zk, [loss])
+    const ids = new IdAllocator(zk, '/ids')
+    await refused(ids.next(), 'INVALID_DATA')
+    loss.epoch = zxidFromBigint((await zk.withCodec(count).set('/ids', 900)).mzxid).epoch
+    expect(await ids.next()).to.equal(901)
+  })
 
   it('A21: warn of a new counter that may replace one which a damaged backup has lost', async () => {
     await using ensemble = await openEnsemble(1)
@@ -67,10 +75,10 @@ describe('the blocks of ids', () => {
   it('A21: warn once for each loss', async () => {
     await using ensemble = await openEnsemble(1)
     const zk = await chrooted(ensemble)
-    const loss = { kept: zxid(MAX_EPOCH - 1, 0), epoch: MAX_EPOCH, at: 1, lacksStored: true }
+    const loss = { kept: ZERO, epoch: 1, at: 1, lacksStored: true }
     const { warnings } = withStore(zk, [loss])
     const ids = new IdAllocator(zk, '/ids', { block: 1 })
-    for (let block = 0; block < 2; block++) await ids.next()
+    for (let block = 0; block < 2; block++) await ids.next().then(() => zk.delete('/ids'))
     expect(warnings).to.have.length(1)
   })
 
