@@ -119,6 +119,7 @@ export class Group<T = unknown> {
   /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
   constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Group', path)
+    internalsOf(zk) // Refuses what is no client.
     refuseUnknown('Group', options, OPTIONS)
     this.#acl = aclOption(`Group ${path}`, options ?? {})
     this.#zk = zk
