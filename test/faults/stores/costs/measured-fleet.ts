@@ -10,6 +10,8 @@ import type { Release } from '../../../release/upgrade/releases.js'
 export interface Load {
   /** The URL of its module. */
   readonly release: string
+  /** The writes do not wait for the store. The former release lacks that option, and does not wait either. */
+  readonly hasDurable: boolean
   readonly store: string
   readonly instances: number
   readonly megabytes: number
@@ -44,7 +46,7 @@ async function addPeer(): Promise<void> {
 }
 await addPeer()
 // The fleets begin at once, which may stall a small machine.
-const zk = await peers[0]!.client({ sessionTimeoutMs: 40_000 })
+const zk = await peers[0]!.client({ sessionTimeoutMs: 40_000, ...(load.hasDurable && { durable: false }) })
 await Promise.all(Array.from({ length: SMALL_ZNODES }, (_, n) => zk.create(`/small-${n}`, randomBytes(SMALL_BYTES))))
 for (let bytes = SMALL_ZNODES * SMALL_BYTES; bytes < load.megabytes * 1e6; bytes += LARGE_BYTES)
   await zk.create(`/large-${bytes}`, randomBytes(LARGE_BYTES))
