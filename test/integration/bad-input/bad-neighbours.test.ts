@@ -38,7 +38,8 @@ describe('bad neighbours', () => {
       network = memoryNetwork()
       heard = new Heard()
       peers = []
-      const [one] = await Promise.all([open(1, { logger: heard }), open(2)])
+      const one = await open(1, { logger: heard })
+      await open(2)
       // The first start needs every voter.
       const three = await open(3)
       await three.serving({ timeout: 8000 })
