@@ -14,9 +14,18 @@ const MAP_READS = ['get', 'has', 'entries', 'keys', 'values', 'forEach']
 /** They wait for nothing but this process, or their argument is their duration. */
 const WITHOUT_LIMITS = [
   ...['at', 'withCodec', 'chroot'].map(name => `Client.${name}`),
-  ...[...MAP_READS, 'znode', 'snapshot', 'followNames', 'streamValuesOf', 'refusal', 'close'].map(
-    name => `Mirror.${name}`,
-  ),
+  ...[
+    ...MAP_READS,
+    'znode',
+    'snapshot',
+    'followNames',
+    'streamValuesOf',
+    'refusal',
+    'peek',
+    'checkReadable',
+    'beginRead',
+    'close',
+  ].map(name => `Mirror.${name}`),
   ...[...MAP_READS, 'in', 'toJSON'].map(name => `SharedMap.${name}`),
   ...['in', 'toJSON'].map(name => `SharedValue.${name}`),
   ...['select', 'explain', 'close'].map(name => `Settings.${name}`),

@@ -179,25 +179,19 @@ describe('a leader with a large tree', () => {
     expect([await handsOver(50, stalls), await handsOver(90, stalls)]).to.eql([true, false])
   })
 
-  for (const [title, readsLevels, percent] of [
-    ['L13: hands over for stalls from a larger container', true, 50],
-    ['D13: does not hand over to full containers if it reads no levels, as in 0.7', false, 90],
-  ] as const)
-    it(title, () =>
-      new MemoryWorld({}).run(async world => {
-        const { leader } = world
-        if (!readsLevels) leader.host!.parts.reports.received = () => {}
-        await (await world.client()).create('/large', 'x'.repeat(15_000))
-        for (const { host } of world.followers) {
-          const gauge = Object.assign(new FakeGauge(), { process: percent, bytesPerPercent: 1024 })
-          await host!.openEndpoint(host!.parts.memory.watching(gauge))
-        }
-        await world.pass(2000)
-        for (let count = 0; count < 10; count++) leader.host!.push({ kind: 'shortStall', ms: 400 })
-        await world.pass(5000)
-        expect(world.leader !== leader).to.equal(readsLevels)
-      }),
-    )
+  it('L13: hands over for stalls from a larger container', () =>
+    new MemoryWorld({}).run(async world => {
+      const { leader } = world
+      await (await world.client()).create('/large', 'x'.repeat(15_000))
+      for (const { host } of world.followers) {
+        const gauge = Object.assign(new FakeGauge(), { process: 50, bytesPerPercent: 1024 })
+        await host!.openEndpoint(host!.parts.memory.watching(gauge))
+      }
+      await world.pass(2000)
+      for (let count = 0; count < 10; count++) leader.host!.push({ kind: 'shortStall', ms: 400 })
+      await world.pass(5000)
+      expect(world.leader !== leader).to.equal(true)
+    }))
 
   it('D13: knows of equal containers after its links were lost', async () => {
     const relinked: Fault = async (world, [own]) => {

@@ -1,6 +1,7 @@
 /** Loses answers of a client: the call takes effect, and its caller gets CONNECTION_LOSS. */
 import type { Client } from '../../../../lib/index.js'
 import { ZooKeeperError } from '../../../../lib/index.js'
+import { shareStubsWithRecipes } from '../../../support/peers/one-view.js'
 
 /**
  * Loses the answers to the next `times` calls of `method`, on this client and on its views with another codec. Returns
@@ -8,6 +9,7 @@ import { ZooKeeperError } from '../../../../lib/index.js'
  */
 export function loseAnswers(zk: Client<never> | Client, method: 'multi' | 'set', times = 1): () => number {
   let left = times
+  shareStubsWithRecipes(zk as Client)
   const patch = (client: Client): void => {
     const call = client[method].bind(client) as (...args: readonly unknown[]) => Promise<unknown>
     const withCodec = client.withCodec.bind(client) as (codec: unknown) => Client
