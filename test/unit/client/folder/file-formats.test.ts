@@ -1,5 +1,5 @@
-// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the content of .env files
 /** Reads configuration files as people save them, and refuses with line and column what has two readings. */
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the content of .env files
 import { parseEnv as parseAsNode } from 'node:util'
 import { expect } from 'chai'
 import fc from 'fast-check'
