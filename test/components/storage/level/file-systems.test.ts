@@ -1,5 +1,5 @@
 /** What a data directory makes of copies, and of file systems that report other numbers than ext4. */
-import fs, { type BigIntStats, cpSync, renameSync, rmSync } from 'node:fs'
+import fs, { type BigIntStats, cpSync, renameSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import path from 'node:path'
 import { expect } from 'chai'
@@ -27,10 +27,11 @@ describe('a data directory', () => {
     }) as typeof stat
     syncBuiltinESMExports()
   }
+  /** The original stays, so that no other open file gets the inode number that the copy's `owner` names. */
   function replaceByCopy(): void {
-    renameSync(dataDir, `${dataDir}.old`)
-    cpSync(`${dataDir}.old`, dataDir, { recursive: true, preserveTimestamps: true })
-    rmSync(`${dataDir}.old`, { recursive: true })
+    const original = fs.mkdtempSync(`${dataDir}.old-`)
+    renameSync(dataDir, original)
+    cpSync(original, dataDir, { recursive: true, preserveTimestamps: true })
   }
   const setPlatform = (value: string) => Object.defineProperty(process, 'platform', { value })
 
