@@ -29,7 +29,7 @@ describe('a data directory', () => {
   }
   /** The original stays, so that no other open file gets the inode number that the copy's `owner` names. */
   function replaceByCopy(): void {
-    const original = fs.mkdtempSync(`${dataDir}.old-`)
+    const original = testFolder()
     renameSync(dataDir, original)
     cpSync(original, dataDir, { recursive: true, preserveTimestamps: true })
   }
