@@ -42,7 +42,8 @@ describe('start() without variables', function () {
   const countOf = async (program: RunningProgram) => Number((await program.line(/^count: (\d+)/))[1])
   async function outputOf(program: RunningProgram): Promise<string> {
     await program.ended
-    return program.lines.join('\n')
+    // On a busy machine, that warning is true.
+    return program.lines.filter(line => !line.startsWith('vivarium warn: this process stalled')).join('\n')
   }
   const once = (env?: NodeJS.ProcessEnv, ...flags: string[]) =>
     outputOf(node([...flags, join(project, 'count.mjs')], env))
