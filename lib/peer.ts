@@ -77,6 +77,13 @@ async function spawnFor(options: StartOptions | null): Promise<(() => void) | un
  *
  * `cbor` stores an object with `toJSON` as what that returns, and an object of a class by its fields. Both come back as
  * plain values. It refuses a `RegExp`, and other built-in objects without fields.
+ *
+ * - Bytes come back as a `Buffer`, and a map with a key that is no text as a `Map`.
+ * - It refuses an `Error`, a function, half a surrogate pair, and a `Map`, `Set` or `Date` with fields of its own.
+ * - Its tags are 1 for a date, 258 for a set, 259 for a map, and those of RFC 8746 for typed arrays. Python's cbor2
+ *   returns tag 259 as a `CBORTag`.
+ * - An integer of more than 32 bits from another program is read as a `bigint`. The tags of a decimal, a big integer, a
+ *   UUID and a date without a time are a CODEC_ERROR.
  */
 export const cbor = makeCodec('cbor', encodeCborValue, bytes =>
   // As with json: other clients may create znodes with zero bytes.

@@ -55,6 +55,16 @@ export type Defaults<T> = T extends readonly unknown[]
  * valid without it. The CONNECTION_LOSS after `timeout` then names the setting. Under `start()`, settings without data
  * also wait for the join by default, without a limit.
  *
+ * `vivarium settings set` stores a text in the type that the instances report for its setting:
+ * - `true` and `false` are booleans if the schema accepts one or nothing gives the type. `null` is null if the schema
+ *   accepts that and the setting is no string. A text that the schema only coerces or replaces needs `--force`.
+ * - Without a schema, a new key below a default `{}` gets the type of the other values there. In an empty object, a
+ *   number stays text unless it is given as JSON, as in `limits={"bob":7}`.
+ * - A key that no instance knows gets the type of its value in the tree, or stays text.
+ * - A key whose type differs between services stays text, unless the fallback of one schema would replace that text.
+ * - A key that has a znode of its own is changed there. Concurrent changes of different znodes are each checked without
+ *   the other, and one check covers at most 350 KiB.
+ *
  * @example
  * const gateway = await settings(zk, '/config/gateway', {
  *   schema: z.object({ retries: z.number().int(), password: z.string() }),

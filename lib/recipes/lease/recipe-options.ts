@@ -13,6 +13,9 @@ export interface AclOptions {
    * The ACL of the recipe's znodes, and of the parents that it creates. Every process that takes part needs READ,
    * WRITE, CREATE and DELETE.
    *
+   * A client needs no permissions above the nearest existing znode, but its chroot must exist. It cannot copy an ACL
+   * that it may not read, nor without ADMIN the `digest` entries of other users.
+   *
    * @default the client's option `acl`, or else the ACL of the nearest existing znode at or above the recipe's path
    * @example new Lock(zk, '/locks/report', { acl: CREATOR_ALL_ACL })
    */

@@ -35,6 +35,10 @@ export interface RateLimitStoreOptions extends AclOptions {
    * exact, and move when an instance joins or stops. A crash forgets the counts of that instance. While an instance is
    * unreachable, the next one counts its keys from zero. The two kinds of limiter do not share their counts.
    *
+   * The counts are outside the JavaScript heap. A key takes about 70 bytes and its length, and each further hit in its
+   * window about 25. A handover can lose counts if an instance joins during it, or if all instances stop together with
+   * over 100,000 keys each.
+   *
    * @default true
    */
   readonly durable?: boolean | undefined

@@ -13,6 +13,9 @@ import { LIMIT_MAX } from '../../../recipes/rate-limiter/token-record.js'
  * Makes @nestjs/throttler 5 or 6 count in all processes together.
  * - `limit`, `ttl` and `blockDuration` may differ by route or request. A key keeps its hits when they change.
  * - After a block, by default of `ttl`, a key counts from zero. With `blockDuration: 0` the window only slides.
+ * - With version 5, refused requests count too.
+ * - To `peek` at a key of a durable storage or to `reset` it, open a `RateLimiter` with the throttler's rate. Its path
+ *   has the throttler's name and that rate, as in `/limits/default-100-per-60000ms`.
  *
  * @example
  * ThrottlerModule.forRootAsync({
