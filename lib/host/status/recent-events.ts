@@ -64,7 +64,7 @@ export class RecentEvents {
 
   snapshotRefused(leader: PeerId | undefined): HealthCause {
     const message = `peer ${leader} has sent a damaged snapshot; this peer has refused it, and keeps its own data`
-    const next = `Keep peer ${leader} running, and follow "A damaged checkpoint" on the manual's page Upgrades`
+    const next = `Keep peer ${leader} running, and follow "A damaged checkpoint" in CHANGELOG.md`
     const cause = { ...warningCause('voter-damaged', message), next }
     this.#record(cause, SHOWN_MS)
     return cause
