@@ -30,6 +30,9 @@ interface NewZnode {
   readonly owner: Owner | undefined
 }
 
+/** So many bytes of each value always count towards a checkpoint. That limits the txns which a start replays. */
+const SMALL_DATA_BYTES = 256
+
 type ChangeListener = (path: string, isCreated: boolean) => void
 
 export class DataTree {
@@ -40,6 +43,7 @@ export class DataTree {
   /** The storage takes the frozen table as its checkpoint, and reads only the changes of system znodes. */
   readonly isShared: boolean
   #dirty = new Map<string, Znode | undefined>()
+  #overwrittenBytes = 0
   #listeners: readonly ChangeListener[] = []
 
   /** @param nodes of an image, in any order; system znodes it lacks are added. Nothing is dirty afterwards. */
@@ -157,8 +161,10 @@ export class DataTree {
       owner: old.owner,
       content: contentState(path, bytes),
     }
+    const oldBytes = sizeOfData(old.data)
+    if (oldBytes > SMALL_DATA_BYTES && this.#dirty.has(path)) this.#overwrittenBytes += oldBytes - SMALL_DATA_BYTES
     this.#replace(path, old, znode)
-    this.quotas.dataSet(path, sizeOfData(data) - sizeOfData(old.data))
+    this.quotas.dataSet(path, sizeOfData(data) - oldBytes)
     return znode
   }
 
@@ -238,10 +244,16 @@ export class DataTree {
     return this.#contents.digest.system.value
   }
 
+  /** Of large data that were set and replaced since `captureDirty`. No checkpoint has to write them. */
+  get overwrittenBytes(): number {
+    return this.#overwrittenBytes
+  }
+
   /** What changed since the last call; undefined = deleted. See `isShared`. The caller owns the map. */
   captureDirty(): Map<string, Znode | undefined> {
     const captured = this.#dirty
     this.#dirty = new Map()
+    this.#overwrittenBytes = 0
     // A stale record may keep large data alive.
     this.#nodes.packAll()
     return captured

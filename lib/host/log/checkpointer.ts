@@ -37,7 +37,7 @@ interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
   readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint' | 'reclaimSpace'>
   readonly input: (input: Input) => void
-  readonly budget: Pick<LogBudget, 'checkpointBytes' | 'keptBytes' | 'treeBytes'>
+  readonly budget: Pick<LogBudget, 'checkpointBytes' | 'uncountedBytes' | 'keptBytes' | 'treeBytes'>
   /** Undefined without `historyKept`. */
   readonly znodeHistory?: Pick<ZnodeHistoryService, 'take' | 'written'> | undefined
 }
@@ -98,7 +98,8 @@ export class Checkpointer {
     const { storage, budget } = this.#dependencies
     const logBytes = budget.checkpointBytes
     const bytes = storage.logBytesSinceCheckpoint()
-    if (bytes < Math.max(CLOSING_BYTES_MIN, logBytes * QUIET_DUE) || bytes > limitMs * BYTES_PER_MS) return
+    if (bytes < Math.max(CLOSING_BYTES_MIN, logBytes * QUIET_DUE)) return
+    if (bytes - budget.uncountedBytes > limitMs * BYTES_PER_MS) return
     this.#finishesQueue = true
     this.#dependencies.input({ kind: 'checkpointDue' })
   }
@@ -139,7 +140,7 @@ export class Checkpointer {
     const hasShrunk = mayShrink && this.#treeBytesMax - treeBytes >= Math.max(SHRUNK_BYTES, treeBytes * SHRUNK_SHARE)
     const isDueIfQuiet = hasShrunk || grown >= logBytes * QUIET_DUE
     const isQuiet = bytes >= bytesBefore && bytes - bytesBefore < logBytes * QUIET_GROWTH
-    if (grown >= logBytes || (isQuiet && isDueIfQuiet)) {
+    if (grown >= logBytes + budget.uncountedBytes || (isQuiet && isDueIfQuiet)) {
       this.#requestedAt = bytes
       this.#dependencies.input({ kind: 'checkpointDue' })
     } else if (isDueIfQuiet || (mayShrink && bytes !== bytesBefore)) this.#cancelWatch ??= this.#watch(bytes)

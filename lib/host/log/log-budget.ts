@@ -1,6 +1,7 @@
 /**
  * How much log a peer keeps in memory, and after how much it takes a checkpoint.
  * - On a small heap, the default interval of checkpoints is shorter.
+ * - It is longer while large values overwrite each other, since each checkpoint would write the same znodes again.
  * - Under `start()` without a disk, the kept log and that interval follow the size of the tree, up to the defaults.
  * - Such a peer keeps the log of a disk once a member has served `changes$`, so that tokens resume (feed-notice.ts).
  * - So does a leader while it syncs a learner. Otherwise the log after a slow snapshot would be gone, and the learner
@@ -19,15 +20,22 @@ const CHECKPOINT_BYTES_MIN = 512 * 1024
 const CHECKPOINT_SHARE = 1 / 128
 /** The changes of two checkpoints, one in flight and the next, then take at most a third of the heap. */
 const HEAP_SHARE = 1 / 64
+/** Overwritten data lengthen the interval by at most this many intervals, and only on a disk with this much space. */
+const OVERWRITTEN = { intervalsMax: 3, freeBytesMin: 1024 * 1024 * 1024 }
 /** Covers the steps of the core between two streams to one learner. */
 const AFTER_STREAM_MS = 1000
 
 interface LogBudgetDependencies {
-  readonly options: Pick<ResolvedPeerOptions, 'followsTree' | 'checkpointsByDefault' | 'checkpointLogBytes'>
+  readonly options: Pick<
+    ResolvedPeerOptions,
+    'followsTree' | 'checkpointsByDefault' | 'checkpointLogBytes' | 'historyKept'
+  >
   readonly clock: Pick<Clock, 'now'>
-  readonly tree: () => Pick<DataTree, 'size' | 'bytes'>
+  readonly tree: () => Pick<DataTree, 'size' | 'bytes' | 'overwrittenBytes'>
   /** In bytes. Undefined if it is not measured. */
   readonly heapLimit: () => number | undefined
+  /** Of the disk. Undefined if it is not measured. */
+  readonly freeBytes: () => number | undefined
 }
 
 export class LogBudget {
@@ -46,6 +54,14 @@ export class LogBudget {
     const most = Math.min(checkpointLogBytes, HEAP_SHARE * (this.#dependencies.heapLimit() ?? Number.POSITIVE_INFINITY))
     if (!followsTree?.checkpoints) return most
     return Math.min(most, Math.max(CHECKPOINT_BYTES_MIN, this.treeBytes * CHECKPOINT_SHARE))
+  }
+
+  /** The log bytes since the last checkpoint that do not count towards the next one. */
+  get uncountedBytes(): number {
+    const { options, tree, freeBytes } = this.#dependencies
+    // A history keeps overwritten data in memory until the checkpoint.
+    if (!options.checkpointsByDefault || options.historyKept || (freeBytes() ?? 0) < OVERWRITTEN.freeBytesMin) return 0
+    return Math.min(tree().overwrittenBytes, OVERWRITTEN.intervalsMax * this.checkpointBytes)
   }
 
   /** Undefined if only the option `logBytesKept` limits the log. */

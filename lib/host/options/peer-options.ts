@@ -188,8 +188,9 @@ const MIB = 1024 * 1024
 /** The host's integer options; the core's are in core/protocol-options.ts. `cfg` is the key in a `zoo.cfg`. */
 const hostNumbers = {
   /**
-   * The tree is written to disk after this many bytes of log. The default is at most a 64th of the heap. Under
-   * `start()` without a disk, it follows the size of the tree, from 512 KiB. @default 16 MiB
+   * The tree is written to disk after this many bytes of log. The default is at most a 64th of the heap, and up to
+   * four times as much while large values overwrite each other. Under `start()` without a disk, it follows the size of
+   * the tree, from 512 KiB. @default 16 MiB
    */
   checkpointLogBytes: { min: 1024, max: 1024 * MIB, byDefault: 16 * MIB },
   /** Unsent bytes to one peer. Above it, the link closes and that peer catches up later. @default 64 MiB */

@@ -50,6 +50,19 @@ describe('data tree', () => {
     expect(tree.get('/c')!.acl).to.equal(OPEN_ACL_UNSAFE)
   })
 
+  it('counts large data that were set and replaced since the last capture', () => {
+    const tree = new DataTree()
+    let version = 0
+    const set = (bytes: number) => {
+      tree.setData('/a', new Uint8Array(bytes), ++version, zxid(1, 1 + version), 5)
+      return tree.overwrittenBytes
+    }
+    tree.create('/a', made, 1, zxid(1, 1), 5)
+    expect([set(200), set(1256), set(1256), set(1256)]).to.deep.equal([0, 0, 1000, 2000])
+    tree.captureDirty()
+    expect([set(1256), set(0)]).to.deep.equal([0, 1000])
+  })
+
   it('captures each change once', () => {
     const tree = new DataTree()
     expect(tree.captureDirty().size).to.equal(0)

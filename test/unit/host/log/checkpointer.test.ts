@@ -10,7 +10,7 @@ const effect = (op: number) =>
   ({ kind: 'checkpoint', op: op as OperationNumber, changes: { zxid: zxid(1, op) } as ReplicaChanges }) as const
 
 describe('checkpointer', () => {
-  const budget = { checkpointBytes: 100, keptBytes: undefined, treeBytes: 0 }
+  const budget = { checkpointBytes: 100, uncountedBytes: 0, keptBytes: undefined, treeBytes: 0 }
   let bytes: number
   let inputs: Input[]
   let running: { resolve: () => void; reject: (error: unknown) => void }[]
@@ -24,7 +24,7 @@ describe('checkpointer', () => {
   beforeEach(() => {
     clock = new VirtualClock()
     bytes = 0
-    budget.treeBytes = 0
+    budget.treeBytes = budget.uncountedBytes = 0
     inputs = []
     running = []
     checkpointer = new Checkpointer({
@@ -46,6 +46,23 @@ describe('checkpointer', () => {
     bytes = 200
     checkpointer.review()
     expect(inputs).to.have.length(2)
+  })
+
+  it('requests one later by the bytes that do not count', () => {
+    budget.uncountedBytes = 50
+    for (bytes = 0; bytes < 150; bytes += 10) checkpointer.review()
+    expect(inputs).to.deep.equal([])
+    checkpointer.review()
+    expect(inputs).to.have.length(1)
+  })
+
+  it('takes a last one if the time is enough for the bytes that count', () => {
+    bytes = 60 * 2 ** 20
+    checkpointer.closing(5000)
+    expect(inputs).to.deep.equal([])
+    budget.uncountedBytes = 45 * 2 ** 20
+    checkpointer.closing(5000)
+    expect(inputs).to.have.length(1)
   })
 
   for (const [lostMib, requests] of [

@@ -7,12 +7,13 @@ const MIB = 1024 * 1024
 
 describe('log budget', () => {
   const clock = new VirtualClock()
-  const budgetOf = (given: PeerOptions, treeMiB = 0, heapMiB = 4096) => {
+  const budgetOf = (given: PeerOptions, treeMiB = 0, heapMiB = 4096, { overwrittenMiB = 0, freeMiB = 2048 } = {}) => {
     const options = resolvePeerOptions({ id: 1, dataDir: ':memory:', logFollowsTree: true, ...given })
     return new LogBudget({
       options,
       clock,
-      tree: () => ({ size: 0, bytes: treeMiB * MIB }),
+      tree: () => ({ size: 0, bytes: treeMiB * MIB, overwrittenBytes: overwrittenMiB * MIB }),
+      freeBytes: () => freeMiB * MIB,
       heapLimit: () => heapMiB * MIB,
     })
   }
@@ -36,6 +37,14 @@ describe('log budget', () => {
     const onDisk = { dataDir: './data', logFollowsTree: undefined }
     expect([checkpointMiB(onDisk, 48), checkpointMiB({}, 24), checkpointMiB(onDisk, 1024)]).to.eql([0.75, 0.375, 16])
     expect(checkpointMiB({ ...onDisk, checkpointLogBytes: 16 * MIB }, 48)).to.equal(16)
+  })
+
+  it('does not count overwritten data, up to three intervals, by default and on a disk with space', () => {
+    const uncountedMiB = (given: PeerOptions, overwrittenMiB: number, freeMiB?: number) =>
+      budgetOf({ dataDir: './data', ...given }, 0, 4096, { overwrittenMiB, freeMiB }).uncountedBytes / MIB
+    expect([uncountedMiB({}, 10), uncountedMiB({}, 100), uncountedMiB({}, 10, 1000)]).to.eql([10, 48, 0])
+    expect(uncountedMiB({ checkpointLogBytes: 16 * MIB }, 10)).to.equal(0)
+    expect(uncountedMiB({ historyKept: { changes: 10 } }, 10)).to.equal(0)
   })
 
   it('keeps the log between a snapshot and the stream that follows it', () => {
