@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import * as z from 'zod'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { type Client, json, op, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.js'
+import { type Client, json, op, Peer, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.js'
 import { Permission } from '../../../../lib/model/tree/acl.js'
 import type { Clock } from '../../../../lib/platform/clock.js'
 import { record, resultOf, upTo } from '../../../support/peers/observations.js'
@@ -218,6 +218,16 @@ describe('a shared map whose entries expire', () => {
     for (const write of [() => map.set('b', {}), () => map.update('b', () => ({}))])
       expect((await rejectionOf(write())).message).to.match(/^BAD_ARGUMENTS.*counts from the present.*use ttl/)
     expect([...map.keys()]).to.deep.equal(['a'])
+  })
+
+  it('ends an entry for which expiresAt returns the present', async () => {
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+    const map = await sharedMap<{ isRevoked?: true }>(await peer.client({ codec: json }), '/m', {
+      expiresAt: ({ isRevoked }) => (isRevoked ? Date.now() - 1 : undefined),
+    })
+    await map.set('a', {})
+    await map.set('a', { isRevoked: true })
+    expect(map.has('a')).to.equal(false)
   })
 
   it('takes a lifetime from a setting that changes', async () => {
