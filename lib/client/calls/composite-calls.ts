@@ -17,7 +17,7 @@ import type { Stat } from '../values/stat.js'
 import { createWithParents, finalPath, upsert, upserts } from './missing-znodes.js'
 import type { Bytes, Fallback, Requests } from './requests.js'
 
-const DELETES_AT_ONCE = 100
+const REQUESTS_AT_ONCE = 100
 
 export function create(
   requests: Requests,
@@ -70,11 +70,9 @@ async function deleteSubtree(
     // The leader may remove a container as soon as this call has emptied it.
     const gone = (hasExisted ? except('NO_NODE', deleting) : deleting).then(() => true)
     if ((await except('NOT_EMPTY', gone)) === true) return
-    const below: string[] = []
-    for await (const found of walkPaths(requests, path, scope)) if (found !== path) below.push(found)
-    below.reverse()
-    for (let first = 0; first < below.length; first += DELETES_AT_ONCE) {
-      const some = below.slice(first, first + DELETES_AT_ONCE)
+    const below = (await descendantsOf(requests, path, scope)).reverse()
+    for (let first = 0; first < below.length; first += REQUESTS_AT_ONCE) {
+      const some = below.slice(first, first + REQUESTS_AT_ONCE)
       // The deletes are pipelined, so they still take effect in this order.
       await Promise.all(
         some.map(found => except('NOT_EMPTY', except('NO_NODE', requests.delete(found, undefined, scope)))),
@@ -107,13 +105,16 @@ export async function* walkSubtree(
   }
 }
 
-async function* walkPaths(requests: Requests, root: string, scope: CallScope): AsyncGenerator<string> {
-  const ahead = [root]
-  for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
-    yield path
-    const children = await except('NO_NODE', requests.children(path, scope))
-    for (const child of (children ?? []).reverse()) ahead.push(joinPath(path, child))
+/** Parents before their children. Many znodes are listed in one round trip. */
+async function descendantsOf(requests: Requests, root: string, scope: CallScope): Promise<string[]> {
+  const paths = [root]
+  for (let first = 0; first < paths.length; ) {
+    const some = paths.slice(first, first + REQUESTS_AT_ONCE)
+    first += some.length
+    const lists = await Promise.all(some.map(path => except('NO_NODE', requests.children(path, scope))))
+    for (const [at, names = []] of lists.entries()) for (const name of names) paths.push(joinPath(some[at]!, name))
   }
+  return paths.slice(1)
 }
 
 /** Copies the options, because later steps of the call read them and the application may change them meanwhile. */

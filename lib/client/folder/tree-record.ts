@@ -8,8 +8,8 @@ import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { nameOf } from '../../model/tree/path.js'
 import { type MultiOp, op } from '../calls/transaction.js'
 import type { Client } from '../client.js'
-import { except } from '../session/reply-error.js'
 import type { CallOptions } from '../values/client-options.js'
+import { readSubtree } from './subtree-reads.js'
 import { digestOf, type SyncRecord } from './sync-plan.js'
 
 export const RECORD_PATHS = '/zookeeper/vivarium-sync-'
@@ -32,11 +32,8 @@ export class TreeRecord {
   static async read(whole: Client<Uint8Array>, root: string, options: CallOptions): Promise<TreeRecord> {
     const path = RECORD_PATHS + digestOf(root)
     const znodes = new Map<string, Entry>()
-    const walk = async () => {
-      for await (const { path: at, value, stat } of whole.walk(path, options))
-        znodes.set(at, { text: new TextDecoder().decode(value), version: stat.version })
-    }
-    await except('NO_NODE', walk())
+    for await (const { path: at, value, stat } of readSubtree(whole, path, options))
+      znodes.set(at, { text: new TextDecoder().decode(value), version: stat.version })
     return new TreeRecord(path, znodes)
   }
 

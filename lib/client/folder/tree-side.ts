@@ -17,6 +17,7 @@ import type { Stat } from '../values/stat.js'
 import type { FileFault } from './file-fault.js'
 import { formatOf, isConfigurationFolder, jsonBy, textIn, whySkipped } from './file-formats.js'
 import { parseJson } from './strict-json.js'
+import { readSubtree } from './subtree-reads.js'
 import type { Contents, PlannedChange, SyncRecord } from './sync-plan.js'
 import { RECORD_PATHS, TreeRecord } from './tree-record.js'
 
@@ -78,28 +79,25 @@ export class TreeSide {
     const contents = new Map<string, string | undefined>()
     const faults = new Map<string, Error>()
     const warnings = new Map<string, FileFault | string>()
-    try {
-      for await (const { path, value, stat } of this.#client.walk(this.root, { signal, timeout: this.#timeout })) {
-        znodes.set(path, { bytes: value, stat })
-        const name = this.nameOf(path)
-        if (value === undefined || stat.ephemeralOwner !== 0n || !isInConfigurationFolder(name)) continue
-        if (formatOf(nameOf(`/${name}`)) === undefined) {
-          const reason = value.length > 0 && name !== '' ? whySkipped(nameOf(path)) : undefined
-          if (reason !== undefined) warnings.set(name, reason)
-          continue
-        }
-        try {
-          contents.set(
-            name,
-            jsonBy(parseJson, textIn(value), warning => warnings.set(name, warning)),
-          )
-        } catch (error) {
-          contents.set(name, undefined)
-          faults.set(name, error as Error)
-        }
+    const options = { signal, timeout: this.#timeout }
+    for await (const { path, value, stat } of readSubtree(this.#client, this.root, options)) {
+      znodes.set(path, { bytes: value, stat })
+      const name = this.nameOf(path)
+      if (value === undefined || stat.ephemeralOwner !== 0n || !isInConfigurationFolder(name)) continue
+      if (formatOf(nameOf(`/${name}`)) === undefined) {
+        const reason = value.length > 0 && name !== '' ? whySkipped(nameOf(path)) : undefined
+        if (reason !== undefined) warnings.set(name, reason)
+        continue
       }
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error
+      try {
+        contents.set(
+          name,
+          jsonBy(parseJson, textIn(value), warning => warnings.set(name, warning)),
+        )
+      } catch (error) {
+        contents.set(name, undefined)
+        faults.set(name, error as Error)
+      }
     }
     return { znodes, contents, faults, warnings }
   }
