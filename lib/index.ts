@@ -110,6 +110,8 @@ export type {
   ValueSample,
 } from './host/metrics/catalog.js'
 export type { MetricsOptions } from './host/metrics/metrics-options.js'
+export type { CommitTimes } from './host/monitors/commit-watch.js'
+export type { StallTimes } from './host/monitors/stall-watch.js'
 export type { AuthOptions } from './host/options/auth-options.js'
 export type { AutopilotOptions } from './host/options/autopilot-options.js'
 export type { AdminServerOptions, ClientPortOptions } from './host/options/client-port-options.js'
@@ -117,8 +119,6 @@ export type { FindSeeds, JoinOptions } from './host/options/join-options.js'
 export type { PeerOptions } from './host/options/peer-options.js'
 export type { StoreOptions } from './host/options/store-options.js'
 export type { PortAddress } from './host/running-peer.js'
-export type { CommitTimes } from './host/status/commit-watch.js'
-export type { StallTimes } from './host/status/stall-watch.js'
 export type { AutopilotReport, MemberReport, StatusReport } from './host/status/status-report.js'
 export {
   type ErrorCode,

@@ -5,7 +5,7 @@
 
 import type { ValueSample } from '../host/metrics/catalog.js'
 import type { Reading } from '../host/metrics/readings.js'
-import { StallWatch, type StallWatchDependencies } from '../host/status/stall-watch.js'
+import { StallWatch, type StallWatchDependencies } from '../host/monitors/stall-watch.js'
 import type { StatusReport } from '../host/status/status-report.js'
 import { type Health, withCause } from '../model/health-causes.js'
 import type { Clock } from '../platform/clock.js'

@@ -5,7 +5,7 @@ import { causeFields } from '../../model/health-causes.js'
 import { formatZxid } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
-import type { RecentEvents } from '../status/recent-events.js'
+import type { RecentEvents } from '../monitors/recent-events.js'
 
 export function storageFailed(error: unknown): Input {
   const code = error instanceof ZooKeeperError ? error.code : 'STORAGE_FAILED'

@@ -1,10 +1,10 @@
 /** `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended. */
 import { listensAt } from '../../../transports/blueprint.js'
 import { guardAudit } from '../../host/clients/audit.js'
+import { ApplicationHeap } from '../../host/monitors/application-heap.js'
 import { type PeerOptions, resolvePeerOptions } from '../../host/options/peer-options.js'
 import { OpenedPeer } from '../../host/peer.js'
 import type { ThreadOfStart } from '../../host/running-peer.js'
-import { ApplicationHeap } from '../../host/status/application-heap.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import { guardLogger } from '../../platform/logger.js'
 import { SystemMemoryGauge } from '../../platform/memory-gauge.js'

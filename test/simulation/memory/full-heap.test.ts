@@ -1,6 +1,6 @@
 /** Members whose heaps fill up. */
 import { expect } from 'chai'
-import { MemoryWatch } from '../../../lib/host/status/memory-watch.js'
+import { MemoryWatch } from '../../../lib/host/monitors/memory-watch.js'
 import { op } from '../../../lib/index.js'
 import { Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
 import { FakeGauge } from '../../support/peers/fake-gauge.js'

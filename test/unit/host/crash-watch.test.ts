@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { CrashWatch } from '../../../lib/host/status/crash-watch.js'
+import { CrashWatch } from '../../../lib/host/monitors/crash-watch.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { mergedCrashes } from '../../../lib/model/members/crashes.js'
 import { ZERO } from '../../../lib/model/zxid.js'

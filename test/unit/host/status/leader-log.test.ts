@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { RoleHistory } from '../../../../lib/host/status/role-history.js'
+import { RoleHistory } from '../../../../lib/host/monitors/role-history.js'
 import { Peer } from '../../../../lib/index.js'
 import { type LogFields, silentLogger } from '../../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.js'

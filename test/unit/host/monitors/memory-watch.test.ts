@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { MemoryWatch } from '../../../../lib/host/status/memory-watch.js'
+import { MemoryWatch } from '../../../../lib/host/monitors/memory-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { oldGenerationLimit } from '../../../../lib/platform/memory-gauge.js'
 import { FakeGauge } from '../../../support/peers/fake-gauge.js'

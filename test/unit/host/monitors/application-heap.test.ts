@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { ApplicationHeap } from '../../../../lib/host/status/application-heap.js'
+import { ApplicationHeap } from '../../../../lib/host/monitors/application-heap.js'
 import { FakeGauge } from '../../../support/peers/fake-gauge.js'
 
 function watched() {

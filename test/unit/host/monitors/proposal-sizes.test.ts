@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { ProposalSizes } from '../../../../lib/host/status/proposal-sizes.js'
+import { ProposalSizes } from '../../../../lib/host/monitors/proposal-sizes.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'

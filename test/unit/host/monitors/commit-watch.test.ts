@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/status/commit-watch.js'
+import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/monitors/commit-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { systemPoolSampler } from '../../../../lib/platform/pool-sampler.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'

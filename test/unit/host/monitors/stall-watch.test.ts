@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { StallWatch } from '../../../../lib/host/status/stall-watch.js'
+import { StallWatch } from '../../../../lib/host/monitors/stall-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import type { Stall } from '../../../../lib/platform/suspend-aware-clock.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'
