@@ -11,7 +11,7 @@ function sourcesIn(folder) {
   return readdirSync(folder, { withFileTypes: true }).flatMap(entry => {
     const path = join(folder, entry.name)
     if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : sourcesIn(path)
-    return /\.(ts|mjs)$/.test(entry.name) ? [path] : []
+    return /\.(ts|[cm]js)$/.test(entry.name) ? [path] : []
   })
 }
 

@@ -1,6 +1,6 @@
 /**
  * Loads a dependency synchronously at its first use, so that a start does not pay for it.
- * The build replaces this module by one that bundlers can follow.
+ * The build replaces this module by .ci/require-package.ts, which bundlers can follow.
  */
 import { createRequire } from 'node:module'
 import type * as CborX from 'cbor-x'

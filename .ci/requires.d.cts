@@ -1,0 +1,2 @@
+declare const requires: Record<'rxjs' | 'croner' | 'cbor-x', () => unknown>
+export = requires
