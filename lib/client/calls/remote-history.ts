@@ -13,8 +13,7 @@ export function remoteHistory({ whole }: Requests, scope: CallScope): ChannelHis
       whole.get(`${HISTORY_PATHS}${offset}/${query}`, scope, ({ data }) => data),
     )
     if (data) return JSON.parse(new TextDecoder().decode(data))
-    const why =
-      'the server keeps no history of znodes. It needs vivarium 0.5 or later, and VIVARIUM_HISTORY_PATHS or historyKept'
+    const why = 'the server keeps no history of znodes. It needs vivarium with VIVARIUM_HISTORY_PATHS or historyKept'
     throw new ZooKeeperError('UNIMPLEMENTED', why)
   }
   const readAll = async (query: string): Promise<string> => {
