@@ -89,7 +89,7 @@ function checkOf(form: Form, part: Mismatch, names: readonly unknown[]): 'fields
 }
 
 /**
- * By each plain object of `input`, the names that the schema asks for, in order and with repeats, even if the object lacks them.
+ * By each plain object of `input`, each request of the schema for a name, in order, even if the object lacks it.
  * Empty if the schema refuses a proxy, as `structuredClone` does.
  */
 function fieldUses(input: unknown, check: (input: unknown) => unknown): Map<unknown, unknown[]> {
