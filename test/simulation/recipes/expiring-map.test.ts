@@ -10,8 +10,8 @@ const mutants: readonly (readonly [name: string, file: string, from: string, to:
   ['the sweep deletes without its check', 'sweeper', "unchangedStep(path, 'data', mzxid)", 'checkStep(path)', EARLY],
   ['the sweep trusts its own clock', 'sweeper', 'Math.min(leaderTime, this.#rule.now())', 'this.#rule.now()', EARLY],
   ['no instance sweeps', 'sweeper', 'await this.#sweep()', 'false', /never deleted/],
-  ['a read deletes what it finds expired', 'znode-writer', 'write !== deleting', 'false', EARLY],
-  ['a write sees an expired entry', 'znode-writer', '!rule.hasExpired(path, data, now)', 'true', /gets the expired/],
+  ['a read deletes what it finds expired', 'znode-writer', 'write !== deleting ?', 'false ?', EARLY],
+  ['a write sees an expired entry', 'znode-writer', 'rule.hasExpired(path, data, now)', 'false', /gets the expired/],
   ['get waits for the timer', 'map-entries', 'timer.timeOf(key) <= timer.now()', 'false', /gets the expired/],
 ]
 
