@@ -2,7 +2,7 @@
  * Compresses the bytes of a backup and cuts them into parts, and back. docs/internals/format.md "Store".
  * zlib runs synchronously on small blocks: it holds the event loop for about 2 ms, and virtual time stays exact.
  */
-import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { deflateRawSync, inflateRawSync, type ZlibOptions } from 'node:zlib'
 import { hasCode } from '../model/errors.js'
 
 const BLOCK_BYTES = 128 * 1024
@@ -61,13 +61,19 @@ export async function* beforeAppendix(chunks: Chunks, appendix: Uint8Array[] = [
 /** @param appendix is read after the last of `chunks` */
 export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerator<Buffer> {
   for await (const block of cut(chunks, BLOCK_BYTES)) {
-    const compressed = deflateRawSync(block, { level: 1 })
+    const compressed = deflateRawSync(block, { level: 1, ...zlibMemoryFor(block.length) })
     yield lengthBytes(compressed.length)
     yield compressed
   }
   if (appendix === undefined) return
   yield lengthBytes(APPENDIX_LENGTH)
   yield* compress(appendix)
+}
+
+/** With the defaults, each call takes 272 KiB. At hundreds of uploads a second, that causes full garbage collections. */
+export function zlibMemoryFor(inputBytes: number): ZlibOptions {
+  const windowBits = Math.min(15, Math.max(10, Math.ceil(Math.log2(2 * inputBytes))))
+  return { windowBits, memLevel: windowBits - 7, chunkSize: 2 ** (windowBits - 1) }
 }
 
 function lengthBytes(length: number): Buffer {

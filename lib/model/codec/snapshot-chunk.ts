@@ -29,11 +29,12 @@ export interface SnapshotEntry {
 const kinds: readonly SnapshotEntryKind[] = ['node', 'session']
 
 export class SnapshotChunkWriter {
-  private readonly writer = new CborWriter()
+  private readonly writer: CborWriter
   private readonly bytesMax: number
   private count = 0
 
-  constructor(bytesMax = SNAPSHOT_CHUNK_BYTES_MAX) {
+  constructor(bytesMax = SNAPSHOT_CHUNK_BYTES_MAX, writer = new CborWriter()) {
+    this.writer = writer
     this.bytesMax = bytesMax
   }
 
