@@ -51,7 +51,10 @@ const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
   ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
   ['UNIMPLEMENTED', 'this version of the server does not support the request'],
   ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server accepts'],
-  ['STORAGE_LOW', 'this peer or the leader is low on disk space or on memory, or has lost its data directory'],
+  [
+    'STORAGE_LOW',
+    'this peer or the leader lacks disk space, memory or its data directory, or the store is near its limit',
+  ],
   ['STORAGE_FAILED', 'the peer has lost its data directory, so only its memory has this write'],
   ['OVERLOADED', 'the peer has reached its limit of unanswered calls (`outstandingMax`)'],
   ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; request less at once'],

@@ -183,6 +183,7 @@ const stories: StoryWithMutant[] = [
       fleet.check(ROW, (count < 44 || count > 50) && `a store for 52 znodes takes ${count}`)
       const refusal = await zk.create('/more').catch(error => error)
       fleet.check(ROW, !hasCode(refusal, 'STORAGE_LOW') && `a create gives ${refusal}`)
+      fleet.check(ROW, !String(refusal).includes('store is near its limit') && `no cause fits in ${refusal}`)
       await fleet.reports(ROW, fleet.leader, 'store-full', 100)
       await zk.create('/lock', undefined, { ephemeral: true })
       for (let round = 0; round < 40; round++) await zk.set('/n0', fleet.random.bytes(20_000))
