@@ -35,7 +35,7 @@ describe('the reads of a subtree', () => {
   it('share round trips in a recursive delete', async () => {
     const zk = await peer.client()
     const paths = upTo(150).flatMap(n => [`/a/${n}`, `/a/${n}/b`])
-    await zk.multi(['/a', ...paths].map(path => op.create(path)))
+    await zk.multi(['/a', ...paths].map(path => op.create<Uint8Array>(path)))
     expect(await roundsOfReads(() => zk.delete('/a', { recursive: true }))).to.be.within(3, 5)
     expect(await zk.exists('/a')).to.equal(undefined)
   })
