@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
+import { OF_READER, RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 describe('processes that call start', function () {
@@ -94,11 +94,11 @@ describe('processes that call start', function () {
     expect(['"data"/identity', 'data'].map(name => existsSync(join(cwd, name)))).to.deep.equal([true, false])
   })
 
-  it('are alone by mistake if a variable of .env has not reached them', async () => {
+  it('are refused if a variable of .env has not reached them', async () => {
     writeFileSync(join(cwd, '.env'), '\ufeffVIVARIUM_CONNECT="127.0.0.1:1"\r\n', 'utf16le')
-    const program = await service('a', {})
-    await program.line(/^working$/)
-    expect(await program.ask('/readyz')).to.match(/^200 .*VIVARIUM_CONNECT is in .env/)
+    const program = await service('a', OF_READER)
+    await program.line(/BAD_OPTIONS.*VIVARIUM_CONNECT is in \.env/)
+    expect(await program.ended).to.deep.equal({ code: 1, signal: null })
   })
 
   it('serve a script that has their variables, and refuse a second instance', async () => {
