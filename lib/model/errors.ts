@@ -90,7 +90,7 @@ export const ownCodes = [
   'HISTORY_PURGED',
   // A read, write or sync of the disk failed.
   'STORAGE_FAILED',
-  // not-applied: This peer or the leader is low on disk space or on memory, or has lost its data directory.
+  // not-applied: This peer or the leader lacks disk space, memory or its data directory, or the store is nearly full.
   'STORAGE_LOW',
   // The peer cannot listen at an address, or cannot reach it.
   'TRANSPORT_FAILED',
