@@ -15,6 +15,8 @@ const LEADER = 'lib/core/zab/leader.ts'
 const LEASE_MS = 10_000
 /** A leader with a lease writes the record in each round. */
 const withLease = { proof: 'none', storeLeaseMs: LEASE_MS } as const
+/** A write that waits for the store would get no answer from a leader without a lease either. */
+const withoutStoreWaits = { ...withLease, durable: false } as const
 
 /** The store takes no further call, and the length of a lease passes. */
 async function commitsNothingAfterItsLease(fleet: StoredFleet, run: RuleRun): Promise<void> {
@@ -165,7 +167,7 @@ export const leaderRules = {
     {
       when: 'so it steps down',
       instances: 1,
-      setting: withLease,
+      setting: withoutStoreWaits,
       mutant: [{ file: LEADER, from: 'this.established && !this.#hasLease', to: 'false' }],
       play: commitsNothingAfterItsLease,
     },
@@ -189,7 +191,7 @@ export const leaderRules = {
   'a lease counts from the start of the write': [
     {
       instances: 1,
-      setting: withLease,
+      setting: withoutStoreWaits,
       mutant: [{ file: KEEPER, from: 'this.#renewLease(began)', to: 'this.#renewLease(options.clock.now())' }],
       async play(fleet, run) {
         const lateAnswer = nextRecordWrite(fleet.leader.machine, { effectMs: 1, answerMs: 4000 })

@@ -55,6 +55,7 @@ export const optionRules = {
     {
       when: 'the shortest storeBackupMs',
       instances: 0,
+      setting: { durable: false },
       mutant: [{ file: SHARED, from: "shortest('storeBackupMs')", to: "numbers('storeBackupMs')[0]" }],
       async play(fleet, run) {
         await add(fleet, run, { storeBackupMs: 600_000 })
