@@ -115,7 +115,8 @@ describe('vivarium bench', function () {
     expect(code, text).to.equal(0)
     expect(text).to.not.include('without --store')
     for (const { peakRssBytes } of results[0].members) expect(peakRssBytes).to.be.within(2e7, 1e9)
-    expect(readdirSync(temporary)).to.deep.equal([])
+    // All stores of a user share that folder.
+    expect(readdirSync(temporary)).to.deep.equal([`vivarium-locks-${process.getuid!()}`])
   })
 
   it('takes a rate above the capacity as one point of the curve @long', async () => {
