@@ -36,7 +36,7 @@ describe('a leader that stops gracefully', function () {
         await fleet.begin(size)
         longestMs = await longestWriteAtStop(fleet, fleet.leader)
       }
-      const setting = { hasDisks, networkMs: 1, diskMs: 0.1, storeMs: 100 }
+      const setting = { hasDisks, networkMs: 1, diskMs: 0.1, storeMs: 100, durable: false }
       expect((await storeRun({ name: 'P7', setting, play }, 1)).violation?.message).to.equal(undefined)
       expect(longestMs).to.be.below(60)
     })

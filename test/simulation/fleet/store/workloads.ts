@@ -137,7 +137,9 @@ function beginCalls(world: World): Workload {
     add(caller) {
       const scenario = hostScenarioOf(seed, { ...OF_START, channel: caller.home ? 'thread' : 'wire' })
       const timeline = timelineOf(platform, caller)
-      const actor = new HostActor(caller.name, caller, scenario, {
+      // Its checkers take the order of the answers for that of the calls. ./stories/waiting-writes.ts tests the others.
+      const site: Caller = { ...caller, open: options => caller.open({ ...options, durable: false }) }
+      const actor = new HostActor(caller.name, site, scenario, {
         ...{ chain, knowledge, verdict, restMs, now: timeline.now, spans: undefined, expired: () => undefined },
         ensemble: { timeline, note: text => platform.note(text) },
       })
