@@ -137,11 +137,11 @@ describe('a page with places for figures', () => {
     })
   })
 
-  it('has seven rows in the README, whose run the benchmarks name', () => {
+  it('has ten rows in the README, whose run the benchmarks name', () => {
     const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
     const [, names, table] = /^<!-- summary: (.*) -->$([\s\S]*?)^<!-- end -->/m.exec(read('README.md'))!
-    expect(names!.split(' ')).to.have.length(7)
-    expect(table!.match(/^\| \w/gm)).to.have.length(7)
+    expect(names!.split(' ')).to.have.length(10)
+    expect(table!.match(/^\| \w/gm)).to.have.length(10)
     expect(read('benchmarks/README.md')).to.include(`<!-- run: ${names} -->`)
   })
 
