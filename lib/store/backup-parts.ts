@@ -70,7 +70,7 @@ export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerat
   yield* compress(appendix)
 }
 
-/** With the defaults, each call takes 272 KiB. At hundreds of uploads a second, that causes full garbage collections. */
+/** With the defaults, each call takes 272 KiB, so hundreds of uploads a second cause full garbage collections. */
 export function zlibMemoryFor(inputBytes: number): ZlibOptions {
   const windowBits = Math.min(15, Math.max(10, Math.ceil(Math.log2(2 * inputBytes))))
   return { windowBits, memLevel: windowBits - 7, chunkSize: 2 ** (windowBits - 1) }
