@@ -358,6 +358,21 @@ describe('peer host', () => {
     expect(storageClosed).to.equal(1)
   })
 
+  for (const [freeMiB, isDue] of [
+    [2048, false],
+    [1000, true],
+  ] as const)
+    it(`${isDue ? 'requests' : 'delays'} a checkpoint of overwritten data with ${freeMiB} MiB of free space`, async () => {
+      const MIB = 1024 * 1024
+      Object.assign(storage, { freeBytes: async () => freeMiB * MIB })
+      const { checkpointer } = (await open()).parts
+      for (let n = 1; n <= 17; n++) core.replica.tree.setData('/', new Uint8Array(MIB), n, zxid(1, n), 0)
+      storage.logBytesSinceCheckpoint = () => 17 * MIB
+      checkpointer.review()
+      await settled()
+      expect(core.kinds.includes('checkpointDue')).to.equal(isDue)
+    })
+
   it('serving() waits, and ends by its timeout or its signal', async () => {
     await open()
     const peer = new OpenedPeer(new LocalPeer(host!, resolve()), resolve())

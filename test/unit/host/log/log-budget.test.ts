@@ -7,13 +7,18 @@ const MIB = 1024 * 1024
 
 describe('log budget', () => {
   const clock = new VirtualClock()
-  const budgetOf = (given: PeerOptions, treeMiB = 0, heapMiB = 4096, { overwrittenMiB = 0, freeMiB = 2048 } = {}) => {
+  const budgetOf = (
+    given: PeerOptions,
+    treeMiB = 0,
+    heapMiB = 4096,
+    { overwrittenMiB = 0, freeMiB = 2048, isMeasured = true } = {},
+  ) => {
     const options = resolvePeerOptions({ id: 1, dataDir: ':memory:', logFollowsTree: true, ...given })
     return new LogBudget({
       options,
       clock,
       tree: () => ({ size: 0, bytes: treeMiB * MIB, overwrittenBytes: overwrittenMiB * MIB }),
-      freeBytes: () => freeMiB * MIB,
+      freeBytes: () => (isMeasured ? freeMiB * MIB : undefined),
       heapLimit: () => heapMiB * MIB,
     })
   }
@@ -45,6 +50,14 @@ describe('log budget', () => {
     expect([uncountedMiB({}, 10), uncountedMiB({}, 100), uncountedMiB({}, 10, 1000)]).to.eql([10, 48, 0])
     expect(uncountedMiB({ checkpointLogBytes: 16 * MIB }, 10)).to.equal(0)
     expect(uncountedMiB({ historyKept: { changes: 10 } }, 10)).to.equal(0)
+  })
+
+  it('counts overwritten data while the free space is unknown', () => {
+    expect(budgetOf({}, 0, 4096, { overwrittenMiB: 10, isMeasured: false }).uncountedBytes).to.equal(0)
+  })
+
+  it('leaves less overwritten data uncounted on a small heap, whose intervals are shorter', () => {
+    expect(budgetOf({ dataDir: './data' }, 0, 64, { overwrittenMiB: 100 }).uncountedBytes).to.equal(3 * MIB)
   })
 
   it('keeps the log between a snapshot and the stream that follows it', () => {
