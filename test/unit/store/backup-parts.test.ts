@@ -1,0 +1,41 @@
+import { expect } from 'chai'
+import { compress, concatenated, fromParts, zlibMemoryFor } from '../../../lib/store/backup-parts.js'
+import { noise } from './stores.js'
+
+const KIB = 1024
+
+describe('the compression of a backup', () => {
+  /** The window doubles after each of these up to 8 KiB. The largest has 32 KiB, and a block has 128 KiB. */
+  const edges = [0.5, 1, 2, 4, 8, 16, 32, 128, 256].map(kib => kib * KIB)
+  const sizes = [0, 1, ...edges.flatMap(edge => [edge - 1, edge, edge + 1])]
+  const twice = (size: number) => Buffer.alloc(size, noise(Math.max(1, Math.ceil(size / 2))))
+
+  for (const [name, contentOf] of [
+    ['noise', noise],
+    ['data whose second half repeats the first', twice],
+  ] as const)
+    it(`gives back ${name}, at sizes around each change of the window and the end of a block`, async () => {
+      for (const size of sizes) {
+        const content = contentOf(size)
+        const read = await concatenated(fromParts(compress([content])))
+        expect(read.equals(content), `${size} bytes`).to.equal(true)
+      }
+    })
+
+  it('has a window that reaches back to the start of a small input', async () => {
+    for (const size of sizes.filter(each => each > 1 && each <= 16 * KIB)) {
+      const content = noise(size)
+      content.copy(content, size - 200, 0, 200)
+      expect((await concatenated(compress([content]))).length, `${size} bytes`).to.be.below(size - 50)
+    }
+  })
+
+  it('takes little memory for a small input, and never more than the defaults of zlib', () => {
+    const kibFor = (size: number) => {
+      const { windowBits = 15, memLevel = 8, chunkSize = 16 * KIB } = zlibMemoryFor(size)
+      // The first two terms are the formula in zconf.h.
+      return (2 ** (windowBits + 2) + 2 ** (memLevel + 9) + chunkSize) / KIB
+    }
+    expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 30].map(kibFor)).to.deep.equal([8.5, 8.5, 8.5, 17, 34, 272, 272])
+  })
+})
