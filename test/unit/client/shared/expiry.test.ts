@@ -230,6 +230,35 @@ describe('a shared map whose entries expire', () => {
     expect(map.has('a')).to.equal(false)
   })
 
+  it('lacks such an entry for all calls, although the clock moves between its readings', async () => {
+    let ticks = 0
+    const zk = await clientAheadBy(() => ticks++)
+    const map = await open({ expiresAt: n => (n === 0 ? (internalsOf(zk).clock as Clock).wall() : undefined) }, zk)
+    await Promise.all(['read', 'updated'].map(key => map.set(key, 0)))
+    await map.set('ended', 1)
+    expect([...map.keys()]).to.deep.equal(['ended'])
+    expect(await map.update('updated', (n = 10) => n + 1)).to.equal(11)
+    const reads = await zk.transact(async view => {
+      const entries = map.in(view)
+      const before = [await entries.get('read'), await entries.get('read'), await entries.get('ended')]
+      entries.set('ended', 0)
+      return [...before, await entries.get('ended')]
+    })
+    expect(reads).to.deep.equal([undefined, undefined, 1, undefined])
+  })
+
+  it('keeps an entry for a transaction that has updated it, while its time passes', async () => {
+    const end = now() + 1000
+    const map = await open({ expiresAt: () => end })
+    await map.set('a', 1)
+    const read = world.zk.transact(async view => {
+      await map.in(view).update('a', (n = 0) => n + 1)
+      await new Promise<void>(resolve => world.ensemble.clock.schedule(2000, resolve))
+      return map.in(view).get('a')
+    })
+    expect(await read).to.equal(2)
+  })
+
   it('takes a lifetime from a setting that changes', async () => {
     let lifetime = MINUTE
     const map = await open({ expiresAt: time => time + lifetime })
