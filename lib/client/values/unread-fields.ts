@@ -7,17 +7,26 @@ import { groupBy } from './merge.js'
 
 const UNREAD = 'the schema does not read this field, but its class may keep it. Leave it out, or declare it'
 const OF_OTHER_CASE =
-  'only another case of the union checks this field, but a class may keep it. Leave it out, or use a discriminated union'
-/** Each record is a kind of its own, and each trial reads the whole value. */
+  'the fitting case of the union does not check this field, but a class may keep it. ' +
+  'Leave it out, or use a discriminated union'
+/** Each trial reads the whole value. */
 const TRIED_KINDS_MAX = 100
+
+/** What a schema does with one object of its input. */
+interface Uses {
+  /** Each request for a name, in order, even if the object lacks it. */
+  readonly names: unknown[]
+  /** So many of the requests end with the last read of a field that is read again, as by the next case of a union. */
+  earlier: number
+  /** It has asked for all keys, as a record does. */
+  isListed: boolean
+}
 
 /** Removes the fields that the schema strips from parts that keep their input form. Returns whether it has. */
 export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unknown): boolean {
   const uses = fieldUses(form.holder[0], form.codecs.check)
-  const kinds = new Map([...uses].map(([holder, names]) => [holder, `${names}`]))
-  const asked = new Map([...uses].map(([holder, names]) => [holder, new Set(names.toReversed())]))
-  /** In the order of their last reads. */
-  const namesOf = ({ holder }: Mismatch) => [...asked.get(holder)!].reverse()
+  const kinds = new Map([...uses].map(([holder, { names }]) => [holder, `${names}`]))
+  const asked = new Map([...uses].map(([holder, { names }]) => [holder, new Set(names)]))
   const [read, unread]: [Mismatch[], Mismatch[]] = [[], []]
   const visit = (part: Mismatch): void => {
     const isRead = asked.get(part.holder)?.has(part.key)
@@ -33,13 +42,17 @@ export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unkno
   for (const [kind, group] of groupBy(unread, ({ holder }) => kinds.get(holder))) {
     // The schema may pass an object on as it is.
     if ((!isVisible && kind === '') || form.try(group, () => undefined, value) !== 'same') continue
-    if (!isVisible && checkOf(form, group[0]!, namesOf(group[0]!)) !== 'fields') throw refusal(group[0]!, UNREAD)
+    if (!isVisible && !checkOf(form, group[0]!, asked.get(group[0]!.holder)!).namesField)
+      throw refusal(group[0]!, UNREAD)
     form.put(group, () => undefined)
     hasDropped = true
   }
   if (!form.codecs.copiesObjects) return hasDropped
-  for (const group of [...groupBy(read, ({ holder }) => kinds.get(holder)).values()].slice(0, TRIED_KINDS_MAX)) {
-    const others = ofOtherCases(form, group, namesOf(group[0]!), value)
+  // Cases that share no field leave no sign. Their fields can only be dropped where the output shows no loss.
+  const mayBeUnion = ({ earlier, isListed }: Uses) => earlier > 0 || (isVisible && !isListed)
+  const candidates = read.filter(({ holder }) => mayBeUnion(uses.get(holder)!))
+  for (const group of [...groupBy(candidates, ({ holder }) => kinds.get(holder)).values()].slice(0, TRIED_KINDS_MAX)) {
+    const others = ofOtherCases(form, group, uses.get(group[0]!.holder)!, value, isVisible)
     if (others.length === 0) continue
     if (!isVisible) throw refusal(others[0]!, OF_OTHER_CASE)
     form.put(others, () => undefined)
@@ -50,11 +63,11 @@ export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unkno
 
 /**
  * The fields that a union has read only for cases that did not fit. It tries the fitting case last, so they come before
- * the first field that the schema checks.
+ * the first field that this case checks.
  *
  * @param fields of objects that the schema reads in the same way
  */
-function ofOtherCases(form: Form, fields: readonly Mismatch[], names: readonly unknown[], value: unknown): Mismatch[] {
+function ofOtherCases(form: Form, fields: Mismatch[], uses: Uses, value: unknown, isVisible: boolean): Mismatch[] {
   const objects = [...new Map(fields.map(each => [each.holder, each])).values()]
   const isChecked = (key: unknown) =>
     form.try(
@@ -62,38 +75,45 @@ function ofOtherCases(form: Form, fields: readonly Mismatch[], names: readonly u
       () => NONSENSE,
       value,
     ) !== 'same'
-  if (isChecked(names[0]) || checkOf(form, fields[0]!, names) !== 'whole') return []
-  const first = names.findIndex(isChecked)
-  const unchecked = new Set(first < 0 ? names : names.slice(0, first))
-  return [
-    ...groupBy(
-      fields.filter(({ key }) => unchecked.has(key)),
-      ({ key }) => `${key}`,
-    ).values(),
-  ]
-    .filter(group => form.try(group, () => undefined, value) === 'same')
-    .flat()
+  const lastReads = new Map(uses.names.map((name, at) => [name, at]))
+  const lastIn = (from: number, to: number) =>
+    uses.names.filter((name, at) => at >= from && at < to && lastReads.get(name) === at)
+  const [earlier, later] = [lastIn(0, uses.earlier), lastIn(uses.earlier, uses.names.length)]
+  if (earlier.length === 0 && isChecked(later[0])) return []
+  const { namesField, namesObject } = checkOf(form, fields[0]!, new Set(uses.names))
+  // A union whose last case takes any object finds no fault.
+  if (!namesObject && (namesField || !isVisible || uses.earlier === 0)) return []
+  const first = later.findIndex(isChecked)
+  const unchecked = new Set([
+    ...earlier.filter(name => !isChecked(name)),
+    ...later.slice(0, first < 0 ? undefined : first),
+  ])
+  const byName = groupBy(
+    fields.filter(({ key }) => unchecked.has(key)),
+    ({ key }) => `${key}`,
+  )
+  return [...byName.values()].filter(group => form.try(group, () => undefined, value) === 'same').flat()
 }
 
 /**
  * What the schema finds fault with if the declared fields beside this part are wrong. A schema that makes a new object
  * of them names the fields. A union names the whole object.
  */
-function checkOf(form: Form, part: Mismatch, names: readonly unknown[]): 'fields' | 'whole' | undefined {
-  if (!form.codecs.copiesObjects) return undefined
-  const declared = names.map(key => ({ ...part, key, stored: partOf(part.holder, key) }))
+function checkOf(form: Form, part: Mismatch, names: Set<unknown>): { namesField: boolean; namesObject: boolean } {
+  if (!form.codecs.copiesObjects) return { namesField: false, namesObject: false }
+  const declared = [...names].map(key => ({ ...part, key, stored: partOf(part.holder, key) }))
   form.put(declared, () => NONSENSE)
-  const { error } = form.attempt() as { error?: ZooKeeperError }
+  const issues = (form.attempt() as { error?: ZooKeeperError }).error?.issues ?? []
   form.put(declared, ({ stored }) => stored)
-  return error?.issues && (error.issues.some(({ path }) => path.length >= part.path.length) ? 'fields' : 'whole')
+  return {
+    namesField: issues.some(({ path }) => path.length >= part.path.length),
+    namesObject: issues.some(({ path }) => path.length < part.path.length),
+  }
 }
 
-/**
- * By each plain object of `input`, each request of the schema for a name, in order, even if the object lacks it.
- * Empty if the schema refuses a proxy, as `structuredClone` does.
- */
-function fieldUses(input: unknown, check: (input: unknown) => unknown): Map<unknown, unknown[]> {
-  const all = new Map<unknown, unknown[]>()
+/** By each plain object of `input`. Empty if the schema refuses a proxy, as `structuredClone` does. */
+function fieldUses(input: unknown, check: (input: unknown) => unknown): Map<unknown, Uses> {
+  const all = new Map<unknown, Uses>()
   const observed = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(observed)
     if (!isPlainObject(value)) {
@@ -101,15 +121,22 @@ function fieldUses(input: unknown, check: (input: unknown) => unknown): Map<unkn
       if (tagOf(value) !== 'Map') return value
       return new Map(Array.from(value as Map<unknown, unknown>, ([key, part]) => [key, observed(part)]))
     }
-    const names: unknown[] = []
-    all.set(value, names)
+    const uses: Uses = { names: [], earlier: 0, isListed: false }
+    all.set(value, uses)
+    const readUntil = new Map<unknown, number>()
     const note = (name: string | symbol): void => {
-      if (typeof name === 'string' && (!(name in value) || partOf(value, name) !== undefined)) names.push(name)
+      if (typeof name === 'string' && (!(name in value) || partOf(value, name) !== undefined)) uses.names.push(name)
     }
     return new Proxy(Object.fromEntries(Object.entries(value).map(([name, part]) => [name, observed(part)])), {
       get(target, name) {
         note(name)
+        uses.earlier = Math.max(uses.earlier, readUntil.get(name) ?? 0)
+        if (Object.hasOwn(target, name)) readUntil.set(name, uses.names.length)
         return Reflect.get(target, name)
+      },
+      ownKeys(target) {
+        uses.isListed = true
+        return Reflect.ownKeys(target)
       },
       has(target, name) {
         note(name)
