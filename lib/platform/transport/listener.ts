@@ -52,8 +52,9 @@ export class Listener {
       return await listening
     } catch (error) {
       const cause = error as NodeJS.ErrnoException
-      const code = cause.code === 'EADDRINUSE' ? 'PORT_IN_USE' : 'TRANSPORT_FAILED'
-      throw new ZooKeeperError(code, `${name}: ${cause.message}`, { cause })
+      const message = `${name}: ${cause.message}`
+      if (cause.code !== 'EADDRINUSE') throw new ZooKeeperError('TRANSPORT_FAILED', message, { cause })
+      throw new ZooKeeperError('PORT_IN_USE', `${message}. Stop what listens there, or choose another one`, { cause })
     }
   }
 

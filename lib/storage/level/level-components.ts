@@ -244,7 +244,8 @@ export class ComponentOpener {
     if (identity.ensemble === ensemble && identity.peer === peer) return
     throw new ZooKeeperError(
       'ENSEMBLE_MISMATCH',
-      `${dataDir} holds the data of peer ${identity.peer} of ensemble '${identity.ensemble}', not of peer ${peer} of '${ensemble}'`,
+      `${dataDir} holds the data of peer ${identity.peer} of ensemble '${identity.ensemble}', not of peer ${peer} of '${ensemble}'. ` +
+        'Give it that id and ensemble, or another directory',
     )
   }
 }

@@ -123,7 +123,7 @@ describe('start', () => {
     const { message } = await refused(start({ env: { VIVARIUM_LOG_LEVEL: 'loud', VIVARIUM_ZONE: 'a' } }), 'BAD_OPTIONS')
     expect(message).to.equal(
       "BAD_OPTIONS: start: VIVARIUM_LOG_LEVEL must be 'debug', 'info', 'warn' or 'error'; " +
-        'VIVARIUM_STORE or VIVARIUM_JOIN is missing: only a member takes VIVARIUM_ZONE',
+        'VIVARIUM_STORE or VIVARIUM_JOIN is missing: only a fleet takes VIVARIUM_ZONE',
     )
   })
 

@@ -309,7 +309,7 @@ describe('the variables of start', () => {
   const REMOTE = { VIVARIUM_CONNECT: '127.0.0.1:1' }
   const wrong: readonly (readonly [Env, ...messages: string[]])[] = [
     [{ VIVARIUM_JOIN: '127.0.0.1:1' }, 'VIVARIUM_DATA_DIR is missing', 'VIVARIUM_SECRET is missing'],
-    [{ VIVARIUM_SECRET: SECRET }, 'VIVARIUM_STORE or VIVARIUM_JOIN is missing: only a member takes VIVARIUM_SECRET'],
+    [{ VIVARIUM_SECRET: SECRET }, 'VIVARIUM_STORE or VIVARIUM_JOIN is missing: only a fleet takes VIVARIUM_SECRET'],
     [{ ...MEMBER, ...REMOTE }, 'VIVARIUM_CONNECT starts no peer, and cannot be used with VIVARIUM_JOIN'],
     [{ ...MEMBER, VIVARIUM_SECRET_FILE: 'a' }, 'VIVARIUM_SECRET and VIVARIUM_SECRET_FILE are both set'],
     [{ ...MEMBER, VIVARIUM_SECRET: 'hidden' }, 'VIVARIUM_SECRET must have one or two lines of at least 16 bytes'],
