@@ -11,7 +11,7 @@ const mutants: readonly (readonly [name: string, file: string, from: string, to:
   ['the sweep trusts its own clock', 'sweeper', 'Math.min(leaderTime, this.#rule.now())', 'this.#rule.now()', EARLY],
   ['no instance sweeps', 'sweeper', 'await this.#sweep()', 'false', /never deleted/],
   ['a read deletes what it finds expired', 'znode-writer', 'write !== deleting ?', 'false ?', EARLY],
-  ['a write sees an expired entry', 'znode-writer', 'rule.hasExpired(path, data, now)', 'false', /gets the expired/],
+  ['a write sees an expired entry', 'znode-writer', 'rule.hasExpired(path, data, reads)', 'false', /gets the expired/],
   ['get waits for the timer', 'map-entries', 'timer.timeOf(key) <= timer.now()', 'false', /gets the expired/],
 ]
 

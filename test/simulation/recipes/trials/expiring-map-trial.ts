@@ -3,6 +3,7 @@
  * C31: no caller gets an entry that has expired by its clock, and none is swept before its time by the leader's.
  * After a clock has stepped, `mtime` may be in the future. An entry may then go once it has existed for its `ttl`.
  */
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { openMap } from '../../../../lib/client/shared/open-shared.js'
 import type { SharedMap } from '../../../../lib/client/shared/shared-map.js'
 import { Violation } from '../../checkers/violation.js'
@@ -26,7 +27,8 @@ const CODES = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'OVERLOADE
 
 const entryOf = ({ value }: ZnodeState): Entry => JSON.parse(value)
 const endOf = (znode: ZnodeState) => Math.min(znode.stat.mtime + TTL_MS, entryOf(znode).until ?? Number.MAX_VALUE)
-const wallOf = ({ process }: Life): number => process.clock.wall()
+/** It is not the machine's time if most clocks outvote that (C32). */
+const wallOf = ({ zk }: Life): number => internalsOf(zk).clock.wall!()
 
 function check(holds: boolean, what: string): void {
   if (!holds) throw new Violation('C31', what)
