@@ -88,9 +88,16 @@ export const fullStoreStories: readonly ProgressStory[] = [
       await restarts(fleet, ROW)
     },
   },
-  {
-    name: `${ROW}: changes of many sizes leave room for the next base`,
-    mutants: [{ file: ROOM, from: "purpose !== 'changes'", to: 'true' }],
+  ...[
+    { what: 'of many sizes', sizes: [17_000, 6000, 17_000, 6000, 17_000, 17_000], mutants: [] },
+    {
+      what: 'of one part each',
+      sizes: [6000, 6000, 12_000, 6000, 6000, 6000],
+      mutants: [{ file: ROOM, from: "purpose !== 'changes'", to: 'true' }],
+    },
+  ].map<ProgressStory>(({ what, sizes, mutants }) => ({
+    name: `${ROW}: changes ${what} leave room for the next base`,
+    mutants,
     async play(fleet) {
       fleet.failStore(quota(fleet.store, 3 + 3 * 4))
       await beginSmall(fleet, 1)
@@ -98,14 +105,13 @@ export const fullStoreStories: readonly ProgressStory[] = [
       for (const bytes of [17_000, 17_000, 17_000]) await put(fleet, '/a', bytes)
       fleet.heal()
       fleet.failStore(quota(fleet.store, 3 + 2 * 4))
-      for (const bytes of [17_000, 6000, 17_000, 6000, 17_000, 17_000])
-        await put(fleet, bytes > 6000 ? '/a' : '/b', bytes)
+      for (const bytes of sizes) await put(fleet, bytes > 6000 ? '/a' : '/b', bytes)
       await goesOn(fleet)
       await fleet.reports(ROW, fleet.leader, 'store-full', 0)
       await restarts(fleet, ROW)
       await goesOn(fleet)
     },
-  },
+  })),
   {
     name: `${ROW}: uploaded changes move into the index if a larger base needs their room`,
     mutants: [{ file: UPLOADER, from: 'count < 2', to: 'true' }],
@@ -181,7 +187,7 @@ export const fullStoreStories: readonly ProgressStory[] = [
       await beginSmall(fleet, 1)
       if (bound === 'quota') fleet.failStore(quota(fleet.store, 6))
       for (let count = 0; count < 7; count++) await put(fleet, '/config', 9000)
-      if (bound === 'limit') await put(fleet, '/large', 1_000_000)
+      if (bound === 'limit') await put(fleet, '/large', 800_000)
       await goesOn(fleet)
       fleet.hasWarned(ROW, /leaves out the history/)
     },

@@ -51,7 +51,7 @@ async function replace(fleet: StoredFleet, old: Instance): Promise<void> {
 export const leaseStories: readonly ServiceStory[] = [
   {
     name: 'A31: a restore waits for a lease that a follower has just granted',
-    mutants: [{ file: SESSIONS, from: 'store.last?.hasClientPort === true', to: 'true' }],
+    mutants: [{ file: SESSIONS, from: 'this.context.store.last?.hasClientPort === true', to: 'true' }],
     async play(fleet) {
       await beginIdle(fleet, 2)
       const { worker, lock } = await connectWorker(fleet, fleet.followers[0])
