@@ -6,6 +6,7 @@
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { openMap } from '../../../../lib/client/shared/open-shared.js'
 import type { SharedMap } from '../../../../lib/client/shared/shared-map.js'
+import type { Clock } from '../../../../lib/platform/clock.js'
 import { Violation } from '../../checkers/violation.js'
 import type { ZnodeState } from '../../host/checkers/chain.js'
 import type { Life } from '../life.js'
@@ -28,7 +29,7 @@ const CODES = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'OVERLOADE
 const entryOf = ({ value }: ZnodeState): Entry => JSON.parse(value)
 const endOf = (znode: ZnodeState) => Math.min(znode.stat.mtime + TTL_MS, entryOf(znode).until ?? Number.MAX_VALUE)
 /** It is not the machine's time if most clocks outvote that (C32). */
-const wallOf = ({ zk }: Life): number => internalsOf(zk).clock.wall!()
+const wallOf = ({ zk }: Life): number => (internalsOf(zk).clock as Clock).wall()
 
 function check(holds: boolean, what: string): void {
   if (!holds) throw new Violation('C31', what)
