@@ -222,8 +222,12 @@ describe('the admin page in a browser', function () {
     await page.click('Go back')
     await page.click('Write this value')
     await has('pre.text', ['two'])
+    // The stream can show the value before the answer closes the dialog.
+    await page.shows('/past has the value of version 1 again.')
     await zk.delete('/past')
     await page.until(`${textsOf('.history .badge')}.includes('deleted')`)
+    // The history can list the deletion before the stream reports it.
+    await page.shows('Set a first value')
     await page.click('Go back')
     await page.click('Write this value')
     await has('.history .badge', ['current', 'deleted'])
