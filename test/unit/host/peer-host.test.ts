@@ -362,7 +362,7 @@ describe('peer host', () => {
     [2048, false],
     [1000, true],
   ] as const)
-    it(`${isDue ? 'requests' : 'delays'} a checkpoint of overwritten data with ${freeMiB} MiB of free space`, async () => {
+    it(`${isDue ? 'requests' : 'delays'} a checkpoint of overwritten data with ${freeMiB} MiB free`, async () => {
       const MIB = 1024 * 1024
       Object.assign(storage, { freeBytes: async () => freeMiB * MIB })
       const { checkpointer } = (await open()).parts
