@@ -15,7 +15,7 @@ import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import { ipIdentities } from '../../platform/auth/authenticator.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ReportingClient } from '../consumers/attached-consumers.js'
-import type { ClientEffect, Serving } from './held-answers.js'
+import type { ClientEffect, Serving } from '../durability/held-answers.js'
 import {
   type AttachmentDependencies,
   type Caller,

@@ -36,8 +36,8 @@ import type { BackupCaller, BackupService } from '../backup/backup-service.js'
 import { ClientReports } from '../consumers/attached-consumers.js'
 import { ClientQuestions } from '../consumers/client-questions.js'
 import type { FleetConsumers } from '../consumers/fleet-consumers.js'
+import type { HeldAnswers } from '../durability/held-answers.js'
 import type { Inspect } from '../status/peer-inspection.js'
-import type { HeldAnswers } from './held-answers.js'
 import { HistoryReads, type RemoteHistory } from './history-reads.js'
 
 export interface PeerReadDependencies {

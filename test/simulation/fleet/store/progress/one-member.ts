@@ -56,7 +56,7 @@ export const oneMemberStories: readonly ProgressStory[] = [
     name: 'A32: a follower without the store stops no write, lock, backup or start',
     isLong: true,
     mutants: [
-      { file: 'lib/host/clients/unstored-writes.ts', from: 'this.#advance(zxidFromBigint(BigInt(stored)))', to: '' },
+      { file: 'lib/host/durability/unstored-writes.ts', from: 'this.#advance(zxidFromBigint(BigInt(stored)))', to: '' },
     ],
     async play(fleet) {
       const instances = await beginIdle(fleet, 3)
