@@ -30,7 +30,6 @@ export async function getValues(call: Omit<Call, 'flags'>): Promise<number> {
     if (silence !== undefined) gaps.push(`${name} does not answer: ${silence}`)
     for (const { path, keys: all, keysTotal = 0, isCurrent, findings } of consumers) {
       if (all === undefined) gaps.push(`${name} does not tell its values of ${path}`)
-      else if (all.some(({ value }) => value === undefined)) gaps.push(`${name} needs vivarium 0.12 to tell its values`)
       const keys = all?.filter(isWanted) ?? []
       if (all !== undefined && all.length < keysTotal && (wanted.length === 0 || keys.length < wanted.length))
         gaps.push(`${name} has ${keysTotal} keys of ${path}, and only ${all.length} of them can be shown`)
