@@ -3,7 +3,7 @@
  *
  * - `/config/gateway/tls/port` is the setting `tls.port`.
  * - A small znode holds JSON, or plain text as other tools write it.
- * - A default that a write has stored from its schema sets nothing.
+ * - A field that release 0.12 has marked as a default of its schema sets nothing.
  * - The codec never throws. It returns a validation error that quotes no data, because they may be secret.
  */
 
@@ -20,7 +20,7 @@ import { jsonReading } from './readings.js'
 
 /** The decoded content of a znode with the text that it was read from, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly source?: string; readonly isUnmarked?: boolean; readonly error?: undefined }
+  | { readonly value: unknown; readonly source?: string; readonly error?: undefined }
   | { readonly error: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
@@ -35,8 +35,7 @@ export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
 export function contentBy(codec: Codec<unknown>): Codec<Content> {
   return contentOf(codec.name, bytes => {
     if (withoutSchema(codec) === json) return { value: codec.decode(text.encode(withoutMarked(text.decode(bytes)))) }
-    const value = codec.decode(bytes)
-    return { value, isUnmarked: isPlainObject(value) }
+    return { value: codec.decode(bytes) }
   })
 }
 
@@ -72,8 +71,7 @@ export function putTree(
     if (znode === undefined || content === undefined) continue
     const names = name === '' ? [] : name.split('/')
     const at = name === '' ? path : joinPath(path, name)
-    const isUnmarked = content.error === undefined && content.isUnmarked === true
-    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime, isYaml: isYamlFile(at), isUnmarked }
+    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime, isYaml: isYamlFile(at) }
     if (content.error !== undefined) issues.push({ path: names, message: `the znode ${at} ${content.error}` })
     else if (name === '' && content.value !== undefined && !isPlainObject(content.value))
       issues.push({ path: names, message: `the znode ${at} has no object` })

@@ -6,8 +6,7 @@
  *   only a coercion would accept reveals one.
  */
 import type { SchemaIssue } from '../../model/errors.js'
-import { isObject, setPart } from '../values/differences.js'
-import { copyOf, isSameValue } from '../values/frozen.js'
+import { isSameValue } from '../values/frozen.js'
 import { type StandardSchema, validate } from '../values/schema.js'
 import { isUsed, type Leaf, type MergedSources, valueAt } from './merged-sources.js'
 import { isFalseWord } from './readings.js'
@@ -16,15 +15,11 @@ type Part = readonly [path: readonly string[], leaf: Leaf]
 type Result<T> = ReturnType<typeof validate<T>>
 
 const NONSENSE = 'neither a boolean nor a number'
-const MAY_BE_DEFAULT =
-  'may be a stored default of the schema, which only json can tell. Give it a default in the schema or in defaults, not in both'
 
 export function validateMerged<T>(given: MergedSources, schema: StandardSchema<T>): Result<T> {
   const result = firstThatFits(given, schema)
   if (result.issues !== undefined || schema['~standard'].vendor === 'vivarium') return result
   const parts = given.parts()
-  const hiding = parts.filter(part => mayBeStoredDefault(part, result.value, given, schema))
-  if (hiding.length > 0) return { issues: hiding.map(([path]) => ({ path, message: MAY_BE_DEFAULT })) }
   const misread = falseWordsAsTrue(parts, result.value, given, schema)
   for (const [, leaf] of misread) leaf.value = false
   const words = wordsAsNumbers(parts, result.value, given, schema)
@@ -48,28 +43,6 @@ function firstThatFits<T>(given: MergedSources, schema: StandardSchema<T>): Resu
     for (const path of refused.values()) if (given.nextReading(path)) hasNextReading = true
     if (!hasNextReading) return result
   }
-}
-
-/** Whether it hides another default, and is what the schema gives without it, or without an object around it. */
-function mayBeStoredDefault(
-  [path, { hides, value }]: Part,
-  output: unknown,
-  given: MergedSources,
-  schema: StandardSchema<unknown>,
-): boolean {
-  if (hides === undefined || isSameValue(hides.value, value) || !isUsed(output, path)) return false
-  return path.some((name, depth) => {
-    const input = copyOf(given.object())
-    const holder = valueAt(input, path.slice(0, depth))
-    if (isObject(holder)) setPart(holder, name, undefined)
-    try {
-      const result = validate(schema, input)
-      return result.issues === undefined && isSameValue(valueAt(result.value, path), valueAt(output, path))
-    } catch {
-      // The application's code may need the value.
-      return false
-    }
-  })
 }
 
 /** The texts such as `false` or `off` that the schema takes for true, as it does any text: `z.coerce.boolean()`. */

@@ -1,7 +1,8 @@
 /**
- * Tells the defaults that a write has stored from the values that a program has chosen. Settings skip the former, which
- * would hide their own `defaults`. The mark is white space before the name of a field, which other readers ignore.
+ * The marks that release 0.12 has stored on the defaults of a schema: white space before the name of a field.
+ * No write adds one. Settings skip a marked field, and a field keeps its mark until its value changes.
  */
+import { text } from './codec.js'
 import { isSame, partOf } from './differences.js'
 import { isPlainObject } from './frozen.js'
 import type { Path } from './merge.js'
@@ -24,8 +25,8 @@ export function withMarks(value: unknown, paths: readonly Path[], depth = 0): st
   return `{${fields}}`
 }
 
-/** The paths of the marked fields of `text` that still have their value in `next`. */
-export function keptMarks(text: string, next: () => unknown): Path[] {
+/** The paths of the marked fields of `json` that still have their value in `next`. */
+export function keptMarks(json: string, next: () => unknown): Path[] {
   const paths: Path[] = []
   const visit = (value: unknown, now: unknown, path: Path): void => {
     for (const [name, part] of isPlainObject(value) ? Object.entries(value) : []) {
@@ -38,21 +39,59 @@ export function keptMarks(text: string, next: () => unknown): Path[] {
     if (isSame(value, now)) paths.push(path)
     else if (isPlainObject(value)) for (const key in value) keep(value[key], partOf(now, key), [...path, key])
   }
-  if (text.includes(MARK)) visit(JSON.parse(withPrefixes(text)), next(), [])
+  if (json.includes(MARK)) visit(JSON.parse(withPrefixes(json)), next(), [])
   return paths
 }
 
-/** The JSON without its marked fields. Any other text stays as it is. */
-export function withoutMarked(text: string): string {
-  if (!text.includes(MARK)) return text
+/**
+ * For JSON that was edited as text, in which a changed field still has its mark. All else stays to the byte.
+ * A changed section passes its mark on to its unchanged fields.
+ */
+export function unmarkChanges(before: Uint8Array | undefined, edited: Uint8Array): Uint8Array {
+  if (!hasMarks(edited)) return edited
+  let after: string
+  let kept: Set<string>
   try {
-    return JSON.stringify(JSON.parse(withPrefixes(text), (name, part) => (name.startsWith(PREFIX) ? undefined : part)))
+    after = text.decode(edited)
+    // Unlike `text`, this decoder drops a byte order mark.
+    const next = JSON.parse(new TextDecoder().decode(edited))
+    kept = new Set(keptMarks(new TextDecoder().decode(before), () => next).map(path => JSON.stringify(path)))
+  } catch {
+    // It is no JSON, so it has no marks.
+    return edited
+  }
+  const open: { name?: string; isMarked?: boolean }[] = []
+  let [result, copied] = ['', 0]
+  for (const { 0: token, 1: colon, index } of after.replace(/\\./g, '__').matchAll(/"[^"]*"(\s*:)?|[{}[\]]/g)) {
+    if (token === '{' || token === '[') open.push({})
+    else if (token === '}' || token === ']') open.pop()
+    if (colon === undefined) continue
+    const name: string = JSON.parse(after.slice(index, index + token.length - colon.length))
+    const isMarked = after.endsWith(`{${MARK}`, index) || after.endsWith(`,${MARK}`, index)
+    open[open.length - 1] = { name, isMarked }
+    const stays = open.some(each => each.isMarked) && kept.has(JSON.stringify(open.map(each => each.name)))
+    if (stays === isMarked) continue
+    result += after.slice(copied, index).trimEnd() + (stays ? MARK : '')
+    copied = index
+  }
+  return text.encode(result + after.slice(copied))
+}
+
+export function hasMarks(data: Uint8Array): boolean {
+  return Buffer.from(data.buffer, data.byteOffset, data.byteLength).includes(MARK)
+}
+
+/** The JSON without its marked fields. Any other text stays as it is. */
+export function withoutMarked(json: string): string {
+  if (!json.includes(MARK)) return json
+  try {
+    return JSON.stringify(JSON.parse(withPrefixes(json), (name, part) => (name.startsWith(PREFIX) ? undefined : part)))
   } catch {
     // It is no JSON, which its reader reports.
-    return text
+    return json
   }
 }
 
-function withPrefixes(text: string): string {
-  return text.replace(MARKED_NAME, JSON.stringify(PREFIX).slice(0, -1))
+function withPrefixes(json: string): string {
+  return json.replace(MARKED_NAME, JSON.stringify(PREFIX).slice(0, -1))
 }

@@ -25,11 +25,10 @@ export const TRIED_NAMES_MAX = 16
 /** An object that gets more new names counts as a record whose keys the schema tidies. */
 const FIELDS_MAX = 100
 
-/** The data of a write, what readers get, and the paths of the defaults that it adds. */
+/** The data of a write, and what readers get. */
 export interface Stored {
   readonly bytes: Uint8Array
   readonly value: unknown
-  readonly defaults?: readonly Path[]
 }
 
 /** A part that the form lacks, or that is read as something else than was written. */
@@ -53,7 +52,6 @@ export const NONSENSE = [{ nonsense: [] }]
 export class Form {
   holder: [unknown]
   readonly codecs: Codecs
-  readonly defaults: Path[] = []
 
   constructor(codecs: Codecs, holder: [unknown]) {
     this.codecs = codecs
@@ -62,7 +60,7 @@ export class Form {
 
   read(): Stored {
     const bytes = this.codecs.plain.encode(this.holder[0])
-    return { bytes, value: this.codecs.codec.decode(bytes), defaults: this.defaults }
+    return { bytes, value: this.codecs.codec.decode(bytes) }
   }
 
   /** Whether the fields of that name would be read as something else if their output were stored. */
@@ -142,11 +140,8 @@ export class Form {
     return 'same'
   }
 
-  put(parts: readonly Mismatch[], partFor: (part: Mismatch) => unknown, isFinal = false): void {
-    for (const each of parts) {
-      setPart(each.holder, each.key, partFor(each))
-      if (isFinal && each.stored === undefined) this.defaults.push(each.path)
-    }
+  put(parts: readonly Mismatch[], partFor: (part: Mismatch) => unknown): void {
+    for (const each of parts) setPart(each.holder, each.key, partFor(each))
   }
 
   output(): unknown {
@@ -161,7 +156,7 @@ export class Form {
     let bytes: Uint8Array | undefined
     try {
       bytes = this.codecs.plain.encode(this.holder[0])
-      return { bytes, value: this.codecs.codec.decode(bytes), defaults: this.defaults }
+      return { bytes, value: this.codecs.codec.decode(bytes) }
     } catch (error) {
       return { error, isThrown: bytes !== undefined && !hasCode(error, 'INVALID_DATA') }
     }

@@ -23,7 +23,7 @@ export function settleMerged(form: Form, made: [unknown], touched: Merged['touch
       each => each.stored === undefined && isData(each.made) && (value === undefined || !isSame(each.made, each.read)),
     )
   for (const group of groupsOf(unstored))
-    if (value === undefined || !form.ignores(group)) form.put(group, ({ made }) => made, true)
+    if (value === undefined || !form.ignores(group)) form.put(group, ({ made }) => made)
   if (unstored.length > 0 || 'error' in written) written = form.read()
   const found = form.mismatches(made, written.value, touched)
   const differing = found.filter(({ made, read }) => !isSame(made, read))

@@ -45,7 +45,7 @@ function storeOutput(form: Form, written: Stored, found: readonly Mismatch[], is
       written.value,
       result => (last = result),
     )
-    if (outcome === 'same') return form.put(all, ({ read }) => read, true)
+    if (outcome === 'same') return form.put(all, ({ read }) => read)
     if (some.length > 1) {
       apply(some.slice(0, some.length >> 1))
       return apply(some.slice(some.length >> 1))
@@ -61,5 +61,5 @@ function storeOutput(form: Form, written: Stored, found: readonly Mismatch[], is
   }
   // A field under a former name can go only after the new one is there.
   apply(groups.sort((a, b) => Number(a[0]!.read === undefined) - Number(b[0]!.read === undefined)))
-  return { ...last, defaults: form.defaults }
+  return last
 }

@@ -12,6 +12,7 @@ import { isEnvFile } from '../../../client/settings/file-znodes.js'
 import { DEPTH_MAX, fieldOf } from '../../../client/settings/merged-sources.js'
 import { jsonReading } from '../../../client/settings/readings.js'
 import { jsonOrText } from '../../../client/settings/tree-source.js'
+import { unmarkChanges } from '../../../client/values/default-marks.js'
 import { isPlainObject } from '../../../client/values/frozen.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -92,7 +93,7 @@ export class SettingsDraft {
     // Other tools read a small znode with plain text, so it gets no quotes unless it needs them.
     const isPlain = field.length === 0 && isPlainText(value) && !text.trimStart().startsWith('"')
     const object = text.trimStart().startsWith('{') ? text : '{}'
-    this.#texts.set(znode, isPlain ? value : withField(object, field, JSON.stringify(value)))
+    this.#texts.set(znode, isPlain ? value : withValue(object, field, value))
     this.#fields.set(znode, [...(this.#fields.get(znode) ?? []), ...changedFields(undefined, value, field)])
   }
 
@@ -158,7 +159,9 @@ export class SettingsDraft {
     const bytes = Buffer.from(found?.value ?? [])
     const before = bytes.toString()
     const content = jsonOrText.decode(bytes)
-    const value = 'value' in content ? content.value : bytes
+    const setting = 'value' in content ? content.value : bytes
+    // Settings skip marked fields, but an edit must keep them for other readers.
+    const value = isPlainObject(setting) ? jsonReading(before.trimStart()) : setting
     if (path === this.#root && value !== undefined && !isPlainObject(value)) {
       const advice = 'Write it as a whole with set --check, or from its file with sync --check'
       throw new ZooKeeperError('FILE_INVALID', `${path} has no JSON object. ${advice}`, { path })
@@ -175,6 +178,12 @@ function variableNames({ path, value }: Znode, field: readonly string[]): string
   const id = field.map(lettersOf).join('.')
   const isSame = (name: string) => name !== field[0] && name.split('__').map(lettersOf).join('.') === id
   return Object.keys(value).flatMap(name => (isSame(name) ? [[name]] : []))
+}
+
+/** The field loses a mark even if it has this value already, because settings would skip it. */
+function withValue(object: string, field: readonly string[], value: unknown): string {
+  const [others, edited] = [withoutField(object, field), withField(object, field, JSON.stringify(value))]
+  return Buffer.from(unmarkChanges(Buffer.from(others), Buffer.from(edited))).toString()
 }
 
 function isPlainText(value: unknown): value is string {

@@ -36,10 +36,11 @@ export function withoutField(text: string, names: readonly string[]): string {
     const old = text.slice(found.valueStart, found.end)
     return old.startsWith('{') ? spliced(text, found.valueStart, found.end, withoutField(old, names.slice(1))) : text
   }
-  const next = members[index + 1]
-  const start = next === undefined ? (members[index - 1]?.end ?? text.indexOf('{') + 1) : found.start
+  // Each other member keeps the white space before it, which may be a mark.
+  const start = members[index - 1]?.end ?? text.indexOf('{') + 1
+  const end = index === 0 && members.length > 1 ? text.indexOf(',', found.end) + 1 : found.end
   // An earlier member of the same name would take its place.
-  return withoutField(spliced(text, start, next?.start ?? found.end, ''), names)
+  return withoutField(spliced(text, start, end, ''), names)
 }
 
 function spliced(text: string, start: number, end: number, inserted: string): string {

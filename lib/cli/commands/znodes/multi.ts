@@ -2,7 +2,9 @@
  * `vivarium multi`: several writes as one transaction, or several reads of one snapshot.
  * All steps are parsed and validated before the session opens.
  */
+
 import { type MultiOp, op, type ReadChildren, type ReadOp, type ReadValue } from '../../../client/calls/transaction.js'
+import { editedValue } from '../../../client/settings/edited-value.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { attempt } from '../../../start/files.js'
 import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'
@@ -56,7 +58,12 @@ function isRead(step: Step): step is ReadOp {
 }
 
 async function writeAll(call: Call<typeof readFlags>, steps: readonly MultiOp<Uint8Array>[]): Promise<number> {
-  const results = await (await call.connect()).multi(steps, { signal: call.signal })
+  const { signal } = call
+  const zk = await call.connect()
+  const edited = steps.map(async step =>
+    step.kind === 'set' && step.value ? { ...step, value: await editedValue(zk, step.path, step.value, signal) } : step,
+  )
+  const results = await zk.multi(await Promise.all(edited), { signal })
   for (const [index, { kind: step, path }] of steps.entries()) {
     const result = results[index]
     if (result !== undefined && 'path' in result) call.out.names({ step, ...result }, result.path)

@@ -1,5 +1,6 @@
 /** `vivarium update`: compare-and-set with a program as the update function. */
 import type { ChildProcess } from 'node:child_process'
+import { unmarkChanges } from '../../../client/values/default-marks.js'
 import { command, PATH, refuse } from '../../command.js'
 import { readAll } from '../../input.js'
 import { serverFlags } from '../../server-flags.js'
@@ -33,7 +34,7 @@ If COMMAND fails, nothing is written, and its exit code is passed on. An empty o
       // `jq` prints nothing for a filter that selects nothing, and a program that edits a file in place prints nothing.
       if (isBlank(result) && !isBlank(value) && !call.flags['allow-empty'])
         refuse(`the command has printed nothing, so ${path} stays as it is. --allow-empty stores that`)
-      return result
+      return result && unmarkChanges(value, result)
     }
     try {
       const { value, stat } = await (await call.connect()).update(path, filtered, { signal })

@@ -6,6 +6,7 @@ import { type CreateStepOptions, op } from '../../../client/calls/transaction.js
 import type { Client } from '../../../client/client.js'
 import { internalsOf } from '../../../client/session/client-internals.js'
 import { except } from '../../../client/session/reply-error.js'
+import { editedValue } from '../../../client/settings/edited-value.js'
 import { jsonReading } from '../../../client/settings/readings.js'
 import { isPlainObject } from '../../../client/values/frozen.js'
 import type { Stat } from '../../../client/values/stat.js'
@@ -118,26 +119,27 @@ export const set = command({
     if (flags.force && !flags.check) refuse('--force needs --check')
     if (flags.parents && !flags.upsert) refuse('--parents needs --upsert')
     const given = await givenValue(call, word)
-    const value = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
+    const input = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
     // An unset variable, or a failed program before the pipe, must not empty the znode.
-    if (given === undefined && value?.length === 0 && !flags['allow-empty'])
+    if (given === undefined && input?.length === 0 && !flags['allow-empty'])
       refuse('VALUE is missing, and standard input is empty. --allow-empty stores an empty value')
     const zk = await call.connect()
     await checkWait(call, zk, path!)
-    const isEmpty = value?.length === 0
+    const value = await editedValue(zk, path!, input!, signal)
+    const isEmpty = value.length === 0
     const before =
       flags.wait || flags.check || isEmpty ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal })) : undefined
     if (isEmpty && !flags['allow-empty']) refuseLoss(path!, before?.value, word === '')
     if (isEmpty && (flags.wait || flags.check) && isPlainObject(settingIn(before?.value)))
       refuse(`an empty value puts the settings of ${path} back to their defaults. If you want that, write '{}'`)
     const options = { version: flags.version, upsert: flags.upsert, parents: flags.parents, signal }
-    const stat = await (flags.check ? setChecked(call, zk, path!, value!, options) : zk.set(path!, value, options))
+    const stat = await (flags.check ? setChecked(call, zk, path!, value, options) : zk.set(path!, value, options))
     if (stat === undefined) return 1
     out.result({ path, stat })
     if (!flags.wait) return 0
     const isNext = before?.stat.version === stat.version - 1
     // A repeated command must fail again, so the same value counts as a change of all its fields.
-    const isSame = isNext && Buffer.compare(before.value ?? Buffer.of(), value ?? Buffer.of()) === 0
+    const isSame = isNext && Buffer.compare(before.value ?? Buffer.of(), value) === 0
     const fields = changedFields(isNext && !isSame ? settingIn(before.value) : undefined, settingIn(value))
     const change = { path: path!, isRecursive: false, zxid: stat.mzxid, znodes: [{ path: path!, fields }] }
     return awaitInstances(call, zk, change, async () => (await zk.exists(path!, { signal }))?.mzxid === stat.mzxid)

@@ -1,0 +1,16 @@
+/** Prepares a value that an operator has edited as text, in the command or on the admin page. */
+import type { Client } from '../client.js'
+import { except } from '../session/reply-error.js'
+import { hasMarks, unmarkChanges } from '../values/default-marks.js'
+
+/** The data to write at `path`, in which settings skip no changed field. Data for a new znode stay as they are. */
+export async function editedValue(
+  zk: Client,
+  path: string,
+  data: Uint8Array,
+  signal?: AbortSignal,
+): Promise<Uint8Array> {
+  if (!hasMarks(data)) return data
+  const present = await except(['NO_NODE', 'NO_AUTH'], zk.get(path, { signal, fresh: true }))
+  return present === undefined ? data : unmarkChanges(present.value, data)
+}
