@@ -19,7 +19,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from '../../lib/platform/option-checks.js'
-import { type Encryption, RUNTIME_ENCRYPTION } from './secret-exchange.js'
+import { RUNTIME_METHODS } from './secret-exchange.js'
 import { SecretFile } from './secret-file.js'
 import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.js'
 import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.js'
@@ -78,7 +78,7 @@ export interface TcpOptions {
    */
   readonly secretFile?: string | undefined
   /**
-   * Refuses peers that have the secret and cannot encrypt: those of release 0.11 on Bun, Deno or Electron.
+   * Refuses options without `tls` or a secret. With either, every link is encrypted.
    * @default false
    */
   readonly requireEncryption?: boolean | undefined
@@ -98,7 +98,8 @@ export interface ResolvedTcpOptions {
   /** Those of `secret`, or those that `secretFile` has at the start. */
   readonly secrets: readonly SharedSecret[] | undefined
   readonly secretFile: SecretFile | undefined
-  readonly encryption: Encryption
+  /** How this side can encrypt with a secret: a sum of the METHODS of nonce.ts. */
+  readonly methods: number
 }
 
 const isHost = (value: unknown) => typeof value === 'string' && (isIPv6(value) || isHostName(value))
@@ -158,6 +159,5 @@ export function resolveTcpOptions(options: TcpOptions, piped?: Uint8Array): Reso
   const file = secretFile === undefined ? undefined : new SecretFile(resolve(secretFile), piped)
   const secrets =
     secret === undefined ? file?.secrets : [secret].flat().map(each => new SharedSecret(Buffer.from(each)))
-  const encryption = { ...RUNTIME_ENCRYPTION, isRequired: requireEncryption === true }
-  return { port, host, advertise, tls, secrets, secretFile: file, encryption }
+  return { port, host, advertise, tls, secrets, secretFile: file, methods: RUNTIME_METHODS }
 }

@@ -363,11 +363,8 @@ export const decoders: readonly Decoder[] = [
   }),
   row({
     name: 'exchange of a secret',
-    samples: () => [
-      new SecretExchange({ role: 'dialler', secrets, encryption: { methods: 3, isRequired: false } }).opening()!,
-    ],
-    decode: bytes =>
-      new SecretExchange({ role: 'acceptor', secrets, encryption: { methods: 3, isRequired: false } }).take(bytes),
+    samples: () => [new SecretExchange({ role: 'dialler', secrets, methods: 3 }).opening()!],
+    decode: bytes => new SecretExchange({ role: 'acceptor', secrets, methods: 3 }).take(bytes),
     isTyped: codes('PROTOCOL_ERROR', 'HANDSHAKE_REFUSED'),
   }),
   row({

@@ -13,12 +13,11 @@ import { until } from '../until.js'
 export const [OLD, NEW, OTHER] = ['the-old-secret-3f9a', 'the-new-secret-77c1', 'another-secret-02be']
 
 /** What a side on Node.js offers by default. */
-export const ON_NODE = { methods: METHODS.tls + METHODS.cipher, isRequired: false }
+export const ON_NODE = METHODS.tls + METHODS.cipher
 
-/** `tcp()` on Bun or Deno. With `methods` 0, that of release 0.11 there. */
+/** `tcp()` on Bun or Deno. With `methods` 0, that of a release which is too old. */
 export function tcpWithoutPsk(options: TcpOptions, methods: number = METHODS.cipher): Transport {
-  const resolved = resolveTcpOptions(options)
-  return new TcpTransport({ ...resolved, encryption: { ...resolved.encryption, methods } })
+  return new TcpTransport({ ...resolveTcpOptions(options), methods })
 }
 
 /** Returns the bytes that a proxy forwards. `index` counts the chunks of one direction of one connection. */

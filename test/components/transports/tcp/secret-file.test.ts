@@ -152,10 +152,10 @@ describe('a secret file', () => {
     afterEach(() => bench.close())
 
     /** A listening transport with the secret OLD, and a function that makes it read other content at once. */
-    async function member(name: string, methods: number = ON_NODE.methods) {
+    async function member(name: string, methods: number = ON_NODE) {
       const secretFile = join(folder, name)
       writeFileSync(secretFile, OLD)
-      const options = { ...resolveTcpOptions({ port: 0, secretFile }), encryption: { ...ON_NODE, methods } }
+      const options = { ...resolveTcpOptions({ port: 0, secretFile }), methods }
       const file = options.secretFile!
       let apply = (_: readonly SharedSecret[]) => {}
       file.follow = changed => {
@@ -207,15 +207,5 @@ describe('a secret file', () => {
         expect(String(link[side].closings[0])).to.match(/HANDSHAKE_REFUSED.*secret that is withdrawn/)
         await bench.refusal(one.transport, two.transport)
       })
-
-    it('an unencrypted one ends with its secret, and a new dial works', async () => {
-      const [one, two] = [await member('one', 0), await member('two')]
-      const link = await bench.link(one.transport, two.transport)
-      for (const { read } of [one, two]) await read(NEW, OLD)
-      await talk(link)
-      await two.read(NEW)
-      await link.near.hasClosed()
-      await bench.link(one.transport, two.transport)
-    })
   })
 })

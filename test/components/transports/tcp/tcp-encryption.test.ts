@@ -26,7 +26,7 @@ const onBun = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, se
 const unencrypted = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options }, 0)
 const framed = (frame: Uint8Array) => Buffer.concat([frameHeader(frame.length), frame])
 const exchangeOf = (role: Role) =>
-  new SecretExchange({ role, secrets: [new SharedSecret(Buffer.from(OLD))], encryption: ON_NODE })
+  new SecretExchange({ role, secrets: [new SharedSecret(Buffer.from(OLD))], methods: ON_NODE })
 const nonceOn = async (socket: Socket) => (await once(socket, 'data'))[0].subarray(FRAME_HEADER_BYTES)
 const lastBitFlipped = (chunk: Buffer) => Buffer.concat([chunk.subarray(0, -1), Buffer.of(chunk.at(-1)! ^ 1)])
 
@@ -37,23 +37,20 @@ describe('encryption with a secret', () => {
   })
   afterEach(() => bench.close())
 
-  for (const [who, dialler, acceptor, encrypted] of [
-    ['both sides can', make, make, true],
-    ['the dialler needs the cipher to', onBun, make, true],
-    ['the acceptor needs the cipher to', make, onBun, true],
-    ['both sides need the cipher to', onBun, onBun, true],
-    ['the side beside Bun cannot', onBun, unencrypted, false],
-    ['the dialler cannot', unencrypted, make, false],
-    ['the acceptor cannot', make, unencrypted, false],
+  for (const [who, dialler, acceptor] of [
+    ['both sides can', make, make],
+    ['the dialler needs the cipher to', onBun, make],
+    ['the acceptor needs the cipher to', make, onBun],
+    ['both sides need the cipher to', onBun, onBun],
   ] as const) {
-    it(`${encrypted ? 'hides the frames' : 'is left out'} if ${who} encrypt`, async () => {
+    it(`hides the frames if ${who} encrypt`, async () => {
       const seen: Buffer[] = []
       const { near, far } = await bench.link(dialler(), await bench.listen(acceptor()), chunk => {
         seen.push(chunk)
         return chunk
       })
-      expect(Buffer.concat(seen).includes('plain text')).to.equal(!encrypted)
-      expect([near.connection.encrypted, far.connection.encrypted]).to.deep.equal([encrypted, encrypted])
+      expect(Buffer.concat(seen).includes('plain text')).to.equal(false)
+      expect([near.connection.encrypted, far.connection.encrypted]).to.deep.equal([true, true])
     })
 
     it(`takes one dial for any secret in common if ${who} encrypt`, async () => {
@@ -76,15 +73,13 @@ describe('encryption with a secret', () => {
     })
   }
 
-  it('can be required by either side, and both sides name the option', async () => {
-    const strict = () => make({ requireEncryption: true })
-    await bench.link(strict(), await bench.listen(strict()))
-    await bench.link(onBun({ requireEncryption: true }), await bench.listen(strict()))
+  it('refuses a side that cannot encrypt, and both sides name the release to go through', async () => {
+    await bench.link(onBun({ requireEncryption: true }), await bench.listen(make({ requireEncryption: true })))
     for (const error of [
-      ...(await bench.refusal(strict(), await bench.listen(unencrypted()))),
-      ...(await bench.refusal(unencrypted(), await bench.listen(strict()))),
+      ...(await bench.refusal(make(), await bench.listen(unencrypted()))),
+      ...(await bench.refusal(unencrypted(), await bench.listen(make()))),
     ]) {
-      expect(error.message).to.match(/HANDSHAKE_REFUSED.*requireEncryption is set/)
+      expect(error.message).to.match(/HANDSHAKE_REFUSED.*cannot encrypt: upgrade .* to release 0.12 first/)
       expect(healthCodeOf(error)).to.equal('link-refused')
     }
   })
