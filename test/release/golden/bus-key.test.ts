@@ -39,14 +39,14 @@ describe('a bus of release 0.6', () => {
     expect(clock.pending).to.equal(0)
   })
 
-  it('reports a partial list beside a member that does not answer', () => {
+  it('reports an incomplete list beside a member that does not answer', () => {
     const clock = new VirtualClock()
     const link = { peer: 2, protocolHighest: 6, sendFrame: () => undefined }
-    const status = { role: 'following', leader: 2, epoch: 5, applied: ZERO, appliedList: { founding: 'first' } }
+    const status = { role: 'following', leader: 2, epoch: 5, appliedList: { founding: 'first' } }
     const options = { ensemble: 'shop', clock, transport: tcp({ port: 0, secret: 'the secret of this test' }) }
     const secrets = new FleetSecrets({ options, core: { status }, links: () => [link] } as never)
     secrets.received(link as never, decodeReportFrame(Buffer.from(FRAME.replace(']}}', ',"unknown"]}}')))!.secrets!)
-    expect(secrets.report()).to.deep.equal({ ...REPORT, isComplete: false, partialSince: '0' })
+    expect(secrets.report()).to.deep.equal({ ...REPORT, isComplete: false })
     secrets.close()
   })
 

@@ -40,12 +40,11 @@ describe('T4: the key of a bus', () => {
       expect([await replacementsWith(), heard, bench.warnings]).to.deep.equal([1, [1], []])
     })
 
-  // A member without secrets tells the others nothing, like one of release 0.5.
   for (const [role, silent] of [
     ['leader', 2],
     ['follower', 0],
   ] as const)
-    describe(`beside a ${role} that does not tell its secrets`, () => {
+    describe(`beside a ${role} without a secret`, () => {
       const files = (one: string, other: string) => (silent === 0 ? ['', one, other] : [one, other, ''])
       before(() => {
         first = files('old', 'old')
@@ -54,23 +53,14 @@ describe('T4: the key of a bus', () => {
         first = ['old', 'old', 'old']
       })
 
-      it('is replaced after the last known removal, with a warning, and again after the upgrade', async () => {
-        const former = [bench.one, bench.two, bench.three][silent]!
-        await former.bus.close()
+      it('is replaced once, after the last removal', async () => {
+        await [bench.one, bench.two, bench.three][silent]!.bus.close()
         const heard = await bench.listen(bench.two)
         const began = await replacementsWith()
-        expect([await replacementsWith(...files('new old', 'new old')), bench.warnings]).to.deep.equal([began, []])
-        const early = await replacementsWith(...files('new', 'new old'))
-        expect([early - began, await replacementsWith()]).to.deep.equal([role === 'leader' ? 1 : 0, early])
-        expect(await replacementsWith(...files('new', 'new'))).to.equal(early + 1)
-        expect([await replacementsWith(), bench.warnings.length]).to.deep.equal([early + 1, 2])
-        expect(bench.warnings[0]).to.include('delete /bus/key')
-        secrets = ['new', 'new', 'new']
-        // The first question makes that member tell its secrets.
-        await internalsOf(former.zk).fleetSecrets!(new AbortController().signal)
-        expect(await replacementsWith()).to.equal(early + 2)
+        expect(await replacementsWith(...files('new', 'new old'))).to.equal(began)
+        expect(await replacementsWith(...files('new', 'new'))).to.equal(began + 1)
         await (await bench.open(silent + 1)).bus.publish('news', 1)
-        expect([await replacementsWith(), heard]).to.deep.equal([early + 2, [1]])
+        expect([await replacementsWith(), heard, bench.warnings]).to.deep.equal([began + 1, [1], []])
       })
     })
 
