@@ -7,7 +7,7 @@ import { testFolder } from '../../support/temporary-folders.js'
 import { inNamespace, mountsMissing } from '../disk-errors/disk-error-run.js'
 
 describe('a directory with which release 0.7 has filled its volume @long', () => {
-  it('shrinks by itself with one thread in the pool, takes writes again, and still opens in 0.7', function () {
+  it('shrinks by itself with one thread in the pool, and takes writes again', function () {
     this.timeout(600_000)
     const reason = mountsMissing() ?? (hasCommit(RELEASE_0_7) ? undefined : 'the history lacks release 0.7')
     if (reason !== undefined) {

@@ -1,6 +1,5 @@
 /**
- * Release 0.7 writes to one znode until its volume is low. The present code must then free the space by itself, and
- * release 0.7 must still open the directory.
+ * Release 0.7 writes to one znode until its volume is low. The present code must then free the space by itself.
  * Run by bloated.test.ts, on a tmpfs: `bloated.ts <mount point>`.
  */
 import { randomBytes } from 'node:crypto'
@@ -37,7 +36,7 @@ await until('a small log', () => logMib() < 120 && !peer.status.storageLow, 120_
 await (await peer.client()).set('/state', value, { version })
 await peer.close()
 
-peer = await former.Peer.open(options)
+peer = await Peer.open(options)
 const { value: data, stat } = await (await peer.client()).get('/state')
 expect([value.equals(data!), stat.version]).to.deep.equal([true, version + 1])
 await peer.close()

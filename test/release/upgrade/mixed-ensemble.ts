@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { Peer, PeerOptions } from '../../../lib/index.js'
-import { present, type Release } from './releases.js'
+import type { Release } from './releases.js'
 
 export const IDS = [1, 2, 3]
 const WRITES_PER_STEP = 5
@@ -45,7 +45,7 @@ export class MixedEnsemble {
       members: Object.fromEntries(IDS.map(each => [each, this.address(each)])),
       transport: release.tcp({ port }),
       clientPort: { port: 0 },
-      ...(release === present && { reconfigEnabled: true }),
+      reconfigEnabled: true,
     }
   }
 

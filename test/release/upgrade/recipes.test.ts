@@ -28,13 +28,13 @@ describe('a recipe of the former release', function () {
   })
   afterEach(() => ensemble.close())
 
-  it('K11: adds to a counter with a ttl, whose mark returns with the next addition of this release', async () => {
+  it('K11: adds to a counter with a ttl, and keeps its mark', async () => {
     const old = new former.Counter(await ensemble.client(1), '/hits', { ttl: MINUTE })
     const own = new Counter(await ensemble.client(1), '/hits', { ttl: MINUTE })
     const withoutTtl = new Counter(await ensemble.client(1), '/hits')
     expect([await own.add(-7), await old.get(), await old.add(10), await own.get()]).to.deep.equal([-7, -7, 3, 3])
-    expect([await own.add(5), await firstValueFrom(old.value$)]).to.deep.equal([8, 8])
     await refused(withoutTtl.add(), 'BAD_ARGUMENTS')
+    expect([await own.add(5), await firstValueFrom(old.value$)]).to.deep.equal([8, 8])
     await ensemble.advance(MINUTE + 1000)
     expect([await old.get(), await own.get()]).to.deep.equal([0, 0])
   })

@@ -1,4 +1,4 @@
-/** Writes that wait for the store, beside members of the former release, whose own writes do not. */
+/** Writes that wait for the store, beside members of the former release. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -8,7 +8,7 @@ import { root } from '../../support/built.js'
 import { KilledWriters } from '../../support/stores/killed-writers.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { FORMER_RELEASE } from '../former/exceptions.js'
-import { buildPackage, hasCommit } from './releases.js'
+import { buildPackage, hasCommit, RELEASE_0_11 } from './releases.js'
 
 const SECRET = 'the secret of both releases'
 
@@ -26,19 +26,22 @@ describe('a fleet with a store and members of the former release @long', functio
     await buildPackage(FORMER_RELEASE, old)
   })
 
-  it("A20: keeps this release's writes and gives no id twice, whichever release leads, crashes and restores", async () => {
+  it('A20: keeps all writes and gives no id twice, whichever release leads, crashes and restores', async () => {
     await using writers = newFleet()
     // The first of each fleet restores it, and leads.
     for (const releases of [[old, root, root], [root, old, root], [root], [old, old, root], [root]]) {
       await writers.start(releases)
       await writers.kill()
     }
+    expect(Math.max(...writers.ids)).to.be.below(1_000_000)
   })
 
-  it('A21: skips ids once after a crash of the former release, and not after the next one', async () => {
+  it('A21: skips ids once in the store of a crashed fleet of 0.11, and not after the next crash', async () => {
+    const earlier = join(testFolder(), 'earlier')
+    await buildPackage(RELEASE_0_11, earlier)
     await using writers = newFleet()
-    for (const release of [old, root, root]) {
-      await writers.start([release])
+    for (const release of [earlier, root, root]) {
+      await writers.start([release], { waits: release === root })
       await writers.kill()
     }
     expect(Math.max(...writers.ids)).to.be.within(1_000_000, 1_999_999)

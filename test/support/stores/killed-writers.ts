@@ -25,7 +25,7 @@ const WRITES_EACH = 20
 
 export class KilledWriters implements AsyncDisposable {
   readonly #env: NodeJS.ProcessEnv
-  readonly #started: { readonly program: RunningProgram; readonly release: string }[] = []
+  readonly #started: { readonly program: RunningProgram; readonly waits: boolean }[] = []
 
   /** @param env names the store */
   constructor(env: NodeJS.ProcessEnv) {
@@ -39,16 +39,20 @@ export class KilledWriters implements AsyncDisposable {
   }
 
   /**
-   * Starts one process after the other. Each must find all writes that a process of this release has had acknowledged.
+   * Starts one process after the other. Each must find all writes that were acknowledged.
    * @param releases the folders of their packages
+   * @param waits false for a release whose writes do not wait for the store, and may be lost
    */
-  async start(releases: readonly string[]): Promise<void> {
+  async start(releases: readonly string[], { waits = true } = {}): Promise<void> {
     for (const release of releases) {
-      const expected = this.#results('wrote', root)
+      const expected = this.#results(
+        'wrote',
+        this.#started.filter(each => each.waits),
+      )
       const env = { ...this.#env, VIVARIUM_PEER_PORT: `${(await freePorts(1))[0]}` }
       const options = { cwd: release, env, lineWaitMs: 100_000 }
       const program = new RunningProgram(process.execPath, ['--input-type=module', '-e', WRITER], options)
-      this.#started.push({ program, release })
+      this.#started.push({ program, waits })
       const found = new Set((await program.line(/^found ?(.*)/))[1]!.split(','))
       expect(
         expected.filter(name => !found.has(name)),
@@ -70,8 +74,7 @@ export class KilledWriters implements AsyncDisposable {
     return this.kill()
   }
 
-  #results(what: string, ofRelease?: string): string[] {
-    const programs = this.#started.filter(({ release }) => release === (ofRelease ?? release))
+  #results(what: string, programs = this.#started): string[] {
     return programs.flatMap(({ program }) =>
       program.lines.flatMap(line => new RegExp(`^${what} (\\S+)$`).exec(line)?.[1] ?? []),
     )

@@ -10,8 +10,6 @@ import type { Release } from '../../../release/upgrade/releases.js'
 export interface Load {
   /** The URL of its module. */
   readonly release: string
-  /** The writes do not wait for the store. The former release lacks that option, and does not wait either. */
-  readonly hasDurable: boolean
   readonly store: string
   readonly instances: number
   readonly megabytes: number
@@ -46,7 +44,7 @@ async function addPeer(): Promise<void> {
 }
 await addPeer()
 // The fleets begin at once, which may stall a small machine.
-const zk = await peers[0]!.client({ sessionTimeoutMs: 40_000, ...(load.hasDurable && { durable: false }) })
+const zk = await peers[0]!.client({ sessionTimeoutMs: 40_000, durable: false })
 await Promise.all(Array.from({ length: SMALL_ZNODES }, (_, n) => zk.create(`/small-${n}`, randomBytes(SMALL_BYTES))))
 for (let bytes = SMALL_ZNODES * SMALL_BYTES; bytes < load.megabytes * 1e6; bytes += LARGE_BYTES)
   await zk.create(`/large-${bytes}`, randomBytes(LARGE_BYTES))
@@ -59,8 +57,7 @@ costs.reads = costs.others = 0
 for (let second = 1; second <= load.seconds; second++) {
   await write()
   await pause(Math.max(0, began + second * 1000 - performance.now()))
-  // Release 0.4 lacks the metric.
-  const age = (await peers[0]!.metrics()).vivarium_backup_age_seconds?.samples[0]?.value
+  const age = (await peers[0]!.metrics()).vivarium_backup_age_seconds.samples[0]?.value
   if (age !== undefined) costs.ageMax = Math.max(costs.ageMax ?? 0, Number(age.toFixed(1)))
 }
 console.log(JSON.stringify({ ...costs, sent: total('bytesWritten') - sent, received: total('bytesRead') - received }))
