@@ -84,7 +84,7 @@ export class HeldAnswers {
   /** The client waits for this zxid. It gets an event when the store has it. */
   watch(zxid: Zxid): void {
     const { writes } = this.#deps
-    if (!this.#waitsItself || !isAfter(zxid, writes.stored)) return
+    if (!isAfter(zxid, writes.stored)) return
     this.#awaited = later(this.#awaited, zxid)
     writes.listeners.add(this.#release)
   }

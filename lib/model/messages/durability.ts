@@ -19,8 +19,7 @@ export interface LossyRestore {
 export const LOSSES_MAX = 16
 
 export interface DurabilityReport {
-  /** `unknown`: the server keeps its data in memory, and is too old to say more. */
-  readonly keptIn: 'disks' | 'store' | 'memory' | 'unknown'
+  readonly keptIn: 'disks' | 'store' | 'memory'
   /** Of the last txn that the peer had applied. */
   readonly epoch: number
   /** Oldest first. */
@@ -34,7 +33,7 @@ export interface StoreReport {
   readonly stored: Zxid
   /** Of the znode of the member list. A recovery changes it, so a write that checks it cannot cross one. */
   readonly listVersion: number
-  /** An answer has waited long for the store. Release 0.11 omits it. */
+  /** An answer has waited long for the store. A client of release 0.12 waits for a read only if it is present. */
   readonly isLate?: boolean | undefined
   /** The peer's first warning about its store. */
   readonly warning?: string | undefined

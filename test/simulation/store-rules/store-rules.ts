@@ -3,6 +3,7 @@ import type { FleetResult } from '../fleet/fleet-run.js'
 import { type Story, storeRun } from '../fleet/store/store-run.js'
 import type { Rule } from '../store-model/rules.js'
 import { claimRules } from './claim-rules.js'
+import { confirmationRules } from './confirmation-rules.js'
 import { departureRules } from './departure-rules.js'
 import { leaderRules } from './leader-rules.js'
 import { lockRules } from './lock-rules.js'
@@ -28,6 +29,7 @@ export const ruleTests: RuleTests = {
   ...departureRules,
   ...optionRules,
   ...lockRules,
+  ...confirmationRules,
 }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {

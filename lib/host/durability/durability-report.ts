@@ -5,9 +5,9 @@ import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { DurabilityReport } from '../../model/messages/durability.js'
 import { earlier, type Zxid } from '../../model/zxid.js'
 import type { StoreStatus } from '../contracts/store-status.js'
-import type { UnstoredWrites } from '../durability/unstored-writes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
+import type { UnstoredWrites } from './unstored-writes.js'
 
 interface Reporter {
   readonly options: ResolvedPeerOptions
