@@ -114,7 +114,7 @@ function verdictOf(
   return {
     refusals: notes('refused'),
     unanswered,
-    unused: [...(unused?.problems ?? []), ...notes('mistyped')],
+    unused: unused?.problems ?? [],
     warnings,
   }
 }
@@ -134,7 +134,7 @@ export function whyUnanswered(instance: Instance): string[] {
 
 /** The answered findings of one kind that concern the change. */
 function notesOf(instance: Instance, kind: string, znodes: readonly ChangedZnode[]): string[] {
-  const isOfField = kind === 'overridden' || kind === 'mistyped'
+  const isOfField = kind === 'overridden'
   const notes = instance.consumers
     .flatMap(({ question, findings }) => (question === 'answered' ? findings : []))
     .filter(finding => finding.kind === kind)

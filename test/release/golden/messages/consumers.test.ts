@@ -43,8 +43,8 @@ describe('a question of release 0.6', () => {
   let ensemble: Ensemble
   afterEach(() => ensemble?.close())
 
-  it('may be answered with a hidden path and a mistyped list', () => {
-    const consumer = { ...CONSUMER, findings: [{ kind: 'mistyped', name: 'a' }], isCurrent: true, isHidden: true }
+  it('may be answered with a hidden path', () => {
+    const consumer = { ...CONSUMER, findings: [{ kind: 'unused', name: 'a' }], isCurrent: true, isHidden: true }
     const instances = [{ id: '0000000000000001', name: 'member 1', number: 7, consumers: [consumer] }]
     const frame = { consumers: { from: 1, to: 2, round: 1, list: { instances, uninvolved: [], watchers: 0 } } }
     expect(decodeReportFrame(jsonFrames('report').encode(JSON.stringify(frame)))).to.deep.equal(frame)
