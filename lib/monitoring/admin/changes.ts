@@ -17,6 +17,7 @@ import type { TransactionView } from '../../client/calls/transaction-view.js'
 import type { Client } from '../../client/client.js'
 import { durable, whyNotDurable } from '../../client/durable.js'
 import { except } from '../../client/session/reply-error.js'
+import { editedValue } from '../../client/settings/edited-value.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { Verdict } from '../../model/messages/consumers.js'
@@ -76,10 +77,11 @@ export class Changes {
     const path = pathIn(query)
     // Reading such a path could start a backup.
     if (path.startsWith(PEER_PATHS)) throw badParameter(`${path} belongs to the peer, and cannot be changed.`)
-    const value = bytesOf(typeof body === 'string' ? body : await bodyOf(request))
+    const sent = bytesOf(typeof body === 'string' ? body : await bodyOf(request))
     return this.#once(query.get('attempt'), async () => {
       const zk = await openClient()
       try {
+        const value = name === 'set' || name === 'check' ? await editedValue(zk, path, sent) : sent
         return await (name === 'check' ? check(zk, path, value) : perform(name, { zk, path, query, value }))
       } finally {
         // A session that cannot close expires.

@@ -47,6 +47,16 @@ describe('a change by the admin page', function () {
     expect(outcomeOf(await site.change('delete', await seen('/first')))).to.equal('200')
   })
 
+  it('unmarks a default of 0.12 that it changes, in the check too', async () => {
+    const marked = (retries: string) => `{\t \t"retries":${retries},\t \t"pool":1}`
+    await zk.create('/marked', marked('2'))
+    const config = await settings(zk, '/marked', { defaults: { retries: 3, pool: 5 } })
+    expect(JSON.stringify(await site.change('check', { path: '/marked' }, marked('"many"')))).to.include('refuses')
+    expect(outcomeOf(await site.change('set', await seen('/marked'), marked('9')))).to.equal('200')
+    await zk.sync()
+    expect(config.value).to.deep.equal({ retries: 9, pool: 5 })
+  })
+
   it('never overwrites a znode that is deleted and created again while it is in flight', async () => {
     const path = '/raced'
     await zk.create(path, 'first')
