@@ -1,0 +1,161 @@
+/**
+ * A store in the table `vivarium.objects` of PostgreSQL. Its own schema keeps it from the application's migrations.
+ * - Each call is one statement, and no session has any state. So a pooler in transaction mode works.
+ * - A version is random. A counter would repeat after a failover to a replica that lacks the last commits.
+ * - A connection serves no call after a failed one. After a failover it may lead to a replica, or to nothing.
+ */
+import { randomUUID } from 'node:crypto'
+import { Socket } from 'node:net'
+import { reasonIn } from '../../model/errors.js'
+import { systemClock } from '../../platform/clock.js'
+import { onAbort, waitFor } from '../../platform/waits.js'
+import { checkName } from '../object-name.js'
+import { type PostgresPool, type PostgresResult, requireOptional } from '../optional-package.js'
+import type { Store, StoredObject } from '../store.js'
+import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.js'
+
+/** A call that hangs must leave room for its repeat, and for the record. At rest, one or two stay open. */
+const CONNECTIONS_MAX = 4
+/** Shorter than the timeout of a call, so that its error has the cause. */
+const CONNECT_MS = 4500
+const GOODBYE_MS = 250
+const ATTEMPTS_MAX = 4
+
+const [NO_TABLE, NO_RIGHT, READ_ONLY, ROLLED_BACK] = ['42P01', '42501', '25006', '40001']
+const TO_CREATE =
+  'Let the owner of the database run: create schema if not exists vivarium; grant all on schema vivarium to ROLE'
+const TO_USE =
+  'The role needs the right to connect, and: grant usage on schema vivarium to ROLE; ' +
+  'grant select, insert, update, delete on vivarium.objects to ROLE. A client needs only select'
+
+export class PostgresStore implements Store {
+  readonly maxBytes = 16 * 1024 * 1024
+  readonly #fleet: string
+  readonly #pool: PostgresPool
+  readonly #sockets = new Set<Socket>()
+  #closing: Promise<void> | undefined
+
+  constructor({ url, fleet }: { readonly url: string; readonly fleet: string }) {
+    const { Pool } = requireOptional('pg', 'a store at postgres://')
+    this.#fleet = fleet
+    this.#pool = new Pool({
+      connectionString: url,
+      fallback_application_name: 'vivarium',
+      max: CONNECTIONS_MAX,
+      connectionTimeoutMillis: CONNECT_MS,
+      stream: () => this.#newSocket(),
+    })
+    // A call reports the error of its connection. An idle connection that fails is replaced.
+    this.#pool.on('error', () => {}).on('connect', client => client.on('error', () => {}))
+  }
+
+  async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
+    const row = await this.#find(READ, name, signal)
+    return row && { data: Buffer.from(row.data!, 'base64'), version: row.version!, timeline: row.timeline! }
+  }
+
+  async write(name: string, data: Uint8Array, expected: string | undefined, signal: AbortSignal) {
+    const version = randomUUID()
+    const row = [this.#fleet, checkName(name), version, Buffer.from(data.buffer, data.byteOffset, data.length)]
+    const insert = () => this.#query(INSERT, row, signal)
+    const result = await (expected === undefined
+      ? insert().catch(error =>
+          hasState(error, NO_TABLE) ? this.#query(CREATE, [], signal).then(insert) : fail(error),
+        )
+      : this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable))
+    return result?.rowCount === 1 ? version : undefined
+  }
+
+  async delete(name: string, signal: AbortSignal): Promise<void> {
+    await this.#query(DELETE, [this.#fleet, checkName(name)], signal).catch(unlessNoTable)
+  }
+
+  async hasObject(name: string, signal: AbortSignal): Promise<boolean> {
+    return (await this.#find(HAS, name, signal)) !== undefined
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    // A server that hangs never answers the end of a connection.
+    await waitFor<void>(
+      systemClock(),
+      { ms: GOODBYE_MS },
+      () => {},
+      resolve => void this.#pool.end().then(resolve, resolve),
+    )
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  async #find(sql: string, name: string, signal: AbortSignal) {
+    const row = (await this.#query(sql, [this.#fleet, checkName(name)], signal).catch(unlessNoTable))?.rows[0]
+    return row?.version == null ? undefined : row
+  }
+
+  async #query(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#send(sql, values, signal)
+      } catch (error) {
+        // Under a stricter isolation than the default, the loser of a race gets this error. It has had no effect.
+        if (!hasState(error, ROLLED_BACK) || attempt === ATTEMPTS_MAX) throw explain(error, sql)
+      }
+    }
+  }
+
+  async #send(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
+    signal.throwIfAborted()
+    const client = await this.#pool.connect()
+    let isHeld = true
+    const release = (isBroken: boolean): void => {
+      if (isHeld) client.release(isBroken)
+      isHeld = false
+    }
+    if (signal.aborted) release(false)
+    signal.throwIfAborted()
+    const unlisten = onAbort(signal, () => release(true))
+    try {
+      const result = await client.query(sql, values)
+      if (result.rows[0]?.replica === 'true') throw Object.assign(new Error('it is a replica'), { code: READ_ONLY })
+      release(false)
+      return result
+    } finally {
+      unlisten()
+      release(true)
+    }
+  }
+
+  #newSocket(): Socket {
+    const socket = new Socket()
+    this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)))
+    return socket
+  }
+}
+
+function hasState(error: unknown, state: string): boolean {
+  return (error as { code?: unknown } | undefined)?.code === state
+}
+
+function fail(error: unknown): never {
+  throw error
+}
+
+function unlessNoTable(error: unknown): undefined {
+  if (!hasState(error, NO_TABLE)) throw error
+}
+
+function explain(cause: unknown, sql: string): unknown {
+  const advice = adviceFor(cause, sql)
+  return advice === undefined ? cause : new Error(`PostgreSQL: ${reasonIn(cause)}. ${advice}`, { cause })
+}
+
+function adviceFor(error: unknown, sql: string): string | undefined {
+  if (hasState(error, READ_ONLY)) return 'The URL must lead to the primary, with a role that may write'
+  if (hasState(error, NO_RIGHT)) return sql === CREATE ? TO_CREATE : TO_USE
+  if (/CERT|SIGNATURE/.test(String((error as { code?: unknown } | undefined)?.code)))
+    return 'Add sslrootcert=FILE to the URL, with the certificate of your provider. Or accept any: sslmode=no-verify'
+  return undefined
+}
