@@ -103,6 +103,18 @@ export async function withLimits<R>(
   }
 }
 
+/** `withLimits` for a call that waits only for the ensemble and its store. Its default is the client's timeout. */
+export async function withClientTimeout<R>(
+  internals: ClientInternals,
+  what: string,
+  options: WaitOptions,
+  work: (signal: AbortSignal) => Promise<R>,
+): Promise<R> {
+  checkNames(what, options, LIMIT_NAMES)
+  const { timeout = internals.queuedCalls.timeoutMs } = options
+  return withLimits(internals, what, { ...options, timeout }, work)
+}
+
 /** Returns the clean-up. */
 function abortAtLimits(
   internals: Pick<ClientInternals, 'clock'>,
@@ -215,8 +227,29 @@ const ROUNDS_MAX = 16
 /**
  * Retries `attempt` after a lost answer, after a conflict (BAD_VERSION), and after an expiry if the client opens
  * another session. So `attempt` must be idempotent. Rejects with every other error.
+ * After an attempt that may have taken effect, that error has the outcome `unknown`.
  */
 export async function untilDone<R>(
+  internals: ClientInternals,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<R>,
+): Promise<R> {
+  let unanswered = false
+  try {
+    return await retryUntilDone(internals, signal, async () => {
+      try {
+        return await attempt()
+      } catch (error) {
+        unanswered ||= isUnknown(error)
+        throw error
+      }
+    })
+  } catch (error) {
+    throw unanswered ? inDoubt(error) : error
+  }
+}
+
+async function retryUntilDone<R>(
   internals: ClientInternals,
   signal: AbortSignal | undefined,
   attempt: () => Promise<R>,

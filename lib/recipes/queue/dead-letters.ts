@@ -8,8 +8,9 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { once } from '../lease/once.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
+import { yieldThread } from './batches.js'
 import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext } from './queue-context.js'
+import type { InStep, QueueContext } from './queue-context.js'
 import type { Failure } from './queue-item.js'
 import { keyRemovalSteps, newItemSteps } from './queue-keys.js'
 import { compareEntries, deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
@@ -32,21 +33,25 @@ export interface DeadLetter<T> {
 
 /** How many letters are read at once, so that their values fit into an answer. */
 const LETTERS_AT_ONCE = 20
+const LETTERS_PER_SLICE = 10 * LETTERS_AT_ONCE
 
 /** All letters, those of the highest priority first. */
-export async function readLetters<T>({ zk, layout }: QueueContext, signal: AbortSignal): Promise<DeadLetter<T>[]> {
+export async function readLetters<T>({ zk, layout }: QueueContext, inStep: InStep): Promise<DeadLetter<T>[]> {
   const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
-  const ids = (await childrenOf(zk, layout.dead, signal)).sort(compareEntries)
+  const ids = (await inStep(signal => childrenOf(zk, layout.dead, signal))).sort(compareEntries)
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
+    if (first % LETTERS_PER_SLICE === 0 && ids.length > LETTERS_PER_SLICE) await yieldThread(zk)
     const some = ids.slice(first, first + LETTERS_AT_ONCE)
     const reasonReads = some.map(id => op.get(layout.letter(id)))
     const valueReads = some.map(id => op.get(layout.entry(id)))
-    const [reasons, items, values] = await Promise.all([
-      answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
-      answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
-      answered(internals, signal, () => zk.multiRead(valueReads, { signal })),
-    ])
+    const [reasons, items, values] = await inStep(signal =>
+      Promise.all([
+        answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
+        answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
+        answered(internals, signal, () => zk.multiRead(valueReads, { signal })),
+      ]),
+    )
     for (const [index, id] of some.entries()) {
       const why = reasons[index]!
       const item = items[index]
@@ -122,6 +127,8 @@ async function readLetter(context: QueueContext, id: string, signal: AbortSignal
   await answered(internalsOf(zk), signal, () => zk.sync(layout.root, { signal }))
   const item = (await readStates(context, [id], signal))[0]!
   if (item.hasLetter) return item
+  // An earlier call may have removed the letter, and timed out before the store had that.
+  await internalsOf(zk).durability.stored(undefined, signal)
   throw new ZooKeeperError('NO_NODE', `${layout.root} has no dead letter ${id}`, { path: layout.letter(id) })
 }
 

@@ -8,7 +8,7 @@
  */
 import { op } from '../../client/calls/transaction.js'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { json } from '../../client/values/codec.js'
+import { json, tryDecode } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isWhole } from '../../platform/option-checks.js'
@@ -26,7 +26,15 @@ export interface DeliveryRecord {
   readonly lost: number
 }
 
-export interface EarlierDeliveries extends DeliveryRecord {
+/** From the first zxid until before the second, no taker held the item. Both are decimal. */
+type Wait = readonly [string, string]
+
+export interface StoredRecord extends DeliveryRecord {
+  /** The waits before its last deliveries. They tell a purge whether the item was running at its confirmation. */
+  readonly waits: readonly Wait[]
+}
+
+export interface EarlierDeliveries extends StoredRecord {
   /** Whether the item has a znode in `returned/`. */
   readonly isStored: boolean
 }
@@ -56,7 +64,10 @@ const DELIVERIES_ALONE = 2
 /** One crash is seldom caused by an item. */
 const REPEATED_LOSSES = 2
 
-const NO_DELIVERIES: EarlierDeliveries = { deliveries: 0, excused: 0, lost: 0, isStored: false }
+/** With the default back-off, they cover at least four minutes. */
+const WAITS_MAX = 10
+
+const NO_DELIVERIES: EarlierDeliveries = { deliveries: 0, excused: 0, lost: 0, waits: [], isStored: false }
 
 /** How many deliveries count towards the limit, the next one included. */
 export function counted(earlier: DeliveryRecord, limit: DeliveryLimit): number {
@@ -99,6 +110,27 @@ export function afterStop({ deliveries, excused, lost }: DeliveryRecord): Delive
   return { deliveries: deliveries + 1, excused: excused + 1, lost }
 }
 
+/** Adds the wait that a claim has ended. */
+export function withWait(earlier: EarlierDeliveries, from: bigint, claim: bigint): EarlierDeliveries {
+  return { ...earlier, waits: [...earlier.waits, [String(from), String(claim)] as const].slice(-WAITS_MAX) }
+}
+
+/** For an item that has no lease. False if one of its deliveries may have been in progress at that zxid. */
+export function wasWaitingAt(zxid: bigint, entry: Stat, record: Uint8Array | undefined): boolean {
+  return (
+    entry.pzxid <= zxid || waitsIn(parseRecord(record)).some(([from, to]) => BigInt(from) <= zxid && zxid < BigInt(to))
+  )
+}
+
+function parseRecord(data: Uint8Array | undefined): Partial<StoredRecord> {
+  return Object(tryDecode(json, data ?? null, '').value)
+}
+
+function waitsIn({ waits }: Partial<StoredRecord>): Wait[] {
+  const isZxid = (each: unknown): boolean => typeof each === 'string' && /^\d{1,19}$/.test(each)
+  return Array.isArray(waits) ? waits.filter(wait => isZxid(wait?.[0]) && isZxid(wait[1])) : []
+}
+
 /** @param items each with the number of its deliveries that have ended, and its Stat */
 export async function readDeliveries(
   { zk, layout }: RecordContext,
@@ -115,10 +147,11 @@ export async function readDeliveries(
     const result = results[next++]!
     const isStored = !(result instanceof ZooKeeperError)
     if (!isStored && stat.pzxid < recordedSince) return { ...NO_DELIVERIES, deliveries }
-    const stored: DeliveryRecord = Object(isStored ? result.value : undefined)
+    const stored: StoredRecord = Object(isStored ? result.value : undefined)
     const isValid = [stored.deliveries, stored.excused, stored.lost].every(each => isWhole(each, 0, deliveries))
     const record = isValid ? stored : NO_DELIVERIES
-    return { deliveries, excused: record.excused, lost: record.lost + deliveries - record.deliveries, isStored }
+    const lost = record.lost + deliveries - record.deliveries
+    return { deliveries, excused: record.excused, lost, waits: waitsIn(record), isStored }
   })
 }
 
@@ -136,7 +169,7 @@ export async function createRecordFolder({ zk, layout, folders }: RecordContext,
 export async function writeRecord(
   { zk, layout, folders }: RecordContext,
   { id, leasePath, isStored }: { readonly id: string; readonly leasePath: string; readonly isStored: boolean },
-  record: DeliveryRecord,
+  record: StoredRecord,
   signal: AbortSignal,
 ): Promise<void> {
   const internals = internalsOf(zk)

@@ -30,7 +30,8 @@ export interface ItemState {
   readonly hasLetter: boolean
   /** Its name in `delayed/`. */
   readonly delay: string | undefined
-  readonly hasRecord: boolean
+  /** Its znode in `returned/`. */
+  readonly record: ReadValue<Uint8Array> | undefined
   /** Its znode in `keys/`. Undefined if it has no key, or a later item has the key. */
   readonly pointer: ReadValue<Uint8Array> | undefined
 }
@@ -93,11 +94,11 @@ async function readSome(
   const states = ids.map((id, index): ItemState => {
     const entry = entries[index]
     const pointer = hashOf(id) === undefined ? undefined : next()
-    const [lock, hasLetter, hasRecord] = [next(), next() !== undefined, next() !== undefined]
+    const [lock, hasLetter, record] = [next(), next() !== undefined, next()]
     const isParked = lock?.stat.ephemeralOwner === 0n
     const status = entry && (hasLetter ? 'dead' : isParked ? 'delayed' : lock ? 'running' : 'waiting')
     const delay = isParked && lock.value?.length ? new TextDecoder().decode(lock.value) : undefined
-    return { id, status, entry, lease: undefined, lock: lock?.stat, hasLetter, delay, hasRecord, pointer }
+    return { id, status, entry, lease: undefined, lock: lock?.stat, hasLetter, delay, record, pointer }
   })
   return Promise.all(
     states.map(async state => {
@@ -113,7 +114,7 @@ async function readSome(
 
 /** Removes an item that is not running, and leaves its key. */
 export function removalSteps(layout: QueueLayout, item: ItemState, acl: Acl): MultiOp<Uint8Array>[] {
-  const { id, entry, lock, hasLetter, delay, hasRecord } = item
+  const { id, entry, lock, hasLetter, delay, record } = item
   return [
     ...(hasLetter ? [op.delete(layout.letter(id))] : []),
     ...(delay === undefined ? [] : [op.delete(joinPath(layout.delayed, delay))]),
@@ -121,6 +122,6 @@ export function removalSteps(layout: QueueLayout, item: ItemState, acl: Acl): Mu
     ...(lock === undefined ? [op.create<Uint8Array>(layout.lock(id), undefined, { ephemeral: true, acl })] : []),
     ...(entry === undefined ? [] : [op.delete(layout.entry(id))]),
     op.delete(layout.lock(id)),
-    ...(hasRecord ? [op.delete(layout.record(id))] : []),
+    ...(record === undefined ? [] : [op.delete(layout.record(id))]),
   ]
 }

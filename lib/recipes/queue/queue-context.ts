@@ -18,3 +18,6 @@ export interface QueueContext extends DeliveryLimit {
   readonly name: string
   readonly finishes: SharedFinishes
 }
+
+/** Runs one step of a long call within its limits. */
+export type InStep = <R>(work: (signal: AbortSignal) => Promise<R>) => Promise<R>

@@ -56,6 +56,12 @@ describe('vivarium queue', function () {
     expect(await queue.counts()).to.deep.equal({ waiting: 1, delayed: 0, running: 1, dead: 0 })
   })
 
+  it('discards the dead letters, without a terminal only with --yes', async () => {
+    expect((await run('discard', path)).code).to.equal(64)
+    expect(await json('discard', path, '--yes')).to.deep.equal([{ path, discarded: 1 }])
+    expect(await queue.counts()).to.deep.equal({ waiting: 2, delayed: 1, running: 1, dead: 0 })
+  })
+
   it('asks at a terminal, and deletes no item that was put after the question', async () => {
     const answer = async (line: string, value: string) => {
       const stdin = Object.assign(new PassThrough(), { isTTY: true })
@@ -74,7 +80,7 @@ describe('vivarium queue', function () {
   })
 
   it('makes no queue of a mistyped path', async () => {
-    for (const words of [['counts'], ['pause'], ['resume'], ['put-back'], ['purge', '--yes']])
+    for (const words of [['counts'], ['pause'], ['resume'], ['put-back'], ['purge', '--yes'], ['discard', '--yes']])
       expect((await run(...words, '/queues/mail')).code, `${words}`).to.equal(2)
     expect(await zk.getChildren('/queues')).to.deep.equal(['mails'])
   })

@@ -9,7 +9,7 @@ describe('a queue whose client renews its session', () => {
     const follower = (leader % 3) + 1
     const zk = await ensemble.client(follower, { onExpiry: 'renew', sessionTimeoutMs: 1000, timeout: 500 })
     const entries = () => ensemble.peers.get(leader)!.view.get('/queue/entries')?.stat.numChildren
-    const put = new Queue(zk, '/queue').put(Uint8Array.of(1)).catch(error => error)
+    const put = new Queue(zk, '/queue').put(Uint8Array.of(1), { timeout: 60_000 }).catch(error => error)
     await ensemble.until(() => entries() === 1)
     ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
     // The call times out, and the process stalls in the back-off before the retry.

@@ -13,8 +13,6 @@ import { readsBelow } from '../znodes/reads-below.js'
 type QueueCall = Omit<Call, 'flags'>
 
 const HEADINGS = ['QUEUE', 'WAITING', 'DELAYED', 'RUNNING', 'DEAD', 'PAUSED']
-/** Ctrl-C ends a purge or a put-back sooner. */
-const MANY_MS = 3_600_000
 
 const counted = (count: number, one: string) => `${count} ${one}${count === 1 ? '' : 's'}`
 
@@ -44,19 +42,32 @@ export async function purge(call: QueueCall, isConfirmed: boolean): Promise<numb
   const { waiting, delayed } = counts
   const limit = waiting + delayed
   const items = `${counted(limit, 'item')} of ${path} (${waiting} waiting, ${delayed} delayed)`
-  if (limit > 0 && !isConfirmed && !(await confirms(call, items))) {
-    call.out.notes(['nothing was deleted'])
-    return 1
-  }
+  if (limit > 0 && !isConfirmed && !(await confirms(call, items))) return declined(call)
   const upTo = BigInt(counts.upTo.items)
-  const purged = limit === 0 ? 0 : await queue.purge({ limit, upTo, signal: call.signal, timeout: MANY_MS })
+  const purged = await queue.purge({ limit, upTo, signal: call.signal })
   call.out.result({ path, purged }, `deleted ${counted(purged, 'item')} of ${path}`)
   return 0
 }
 
+/** Resolves with the exit code. */
+export async function discard(call: QueueCall, isConfirmed: boolean): Promise<number> {
+  const { queue, path, counts } = await open(call)
+  const letters = (count: number) => `${counted(count, 'dead letter')} of ${path}`
+  const limit = counts.dead
+  if (limit > 0 && !isConfirmed && !(await confirms(call, letters(limit)))) return declined(call)
+  const discarded = await queue.discardAll({ limit, upTo: BigInt(counts.upTo.letters), signal: call.signal })
+  call.out.result({ path, discarded }, `deleted ${letters(discarded)}`)
+  return 0
+}
+
+function declined({ out }: QueueCall): number {
+  out.notes(['nothing was deleted'])
+  return 1
+}
+
 export async function putBack(call: QueueCall): Promise<void> {
   const { queue, path } = await open(call)
-  const count = await queue.putBackAll({ signal: call.signal, timeout: MANY_MS })
+  const count = await queue.putBackAll({ signal: call.signal })
   call.out.result({ path, putBack: count }, `put back ${counted(count, 'dead letter')} of ${path}`)
 }
 

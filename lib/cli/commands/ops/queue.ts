@@ -5,6 +5,8 @@ import { serverFlags } from '../../server-flags.js'
 const operations = () => import('./queue-operations.js')
 const hints = { NO_NODE: 'vivarium queue lists the queues' }
 const NO_QUEUE = { 2: 'there is no queue at PATH' }
+const NOT_CONFIRMED = { 1: 'not confirmed, so nothing was deleted' }
+const askingFlags = { yes: { short: 'y', help: 'does not ask; needed without a terminal' }, ...serverFlags } as const
 
 export const queueCommands: readonly Command[] = [
   command({
@@ -52,10 +54,10 @@ export const queueCommands: readonly Command[] = [
     summary: 'deletes the waiting and delayed items of a queue',
     details: 'It asks first. Running items, dead letters and items that are put after the question stay.',
     operands: [subcommand('purge'), PATH],
-    flags: { yes: { short: 'y', help: 'does not ask; needed without a terminal' }, ...serverFlags },
+    flags: askingFlags,
     writes: true,
     examples: ['vivarium queue purge /queues/mails', 'vivarium queue purge /queues/mails --yes --json'],
-    exitCodes: { 1: 'not confirmed, so nothing was deleted' },
+    exitCodes: NOT_CONFIRMED,
     hints,
     run: async call => (await operations()).purge(call, call.flags.yes === true),
   }),
@@ -68,5 +70,17 @@ export const queueCommands: readonly Command[] = [
     examples: ['vivarium queue put-back /queues/mails'],
     hints,
     run: async call => (await operations()).putBack(call),
+  }),
+  command({
+    name: 'queue',
+    summary: 'deletes the dead letters of a queue',
+    details: 'It asks first. Items that die after the question stay.',
+    operands: [subcommand('discard'), PATH],
+    flags: askingFlags,
+    writes: true,
+    examples: ['vivarium queue discard /queues/mails'],
+    exitCodes: NOT_CONFIRMED,
+    hints,
+    run: async call => (await operations()).discard(call, call.flags.yes === true),
   }),
 ]

@@ -21,6 +21,6 @@ describe('the record of a returned item', () => {
       await zk.multi(upTo(deliveries).flatMap(() => [op.create<string>(LEASE), op.delete(LEASE)]))
       await zk.create(RECORD, before, { parents: true })
       await (await queue.take({ timeout: 1000 })).retry()
-      expect((await zk.get(RECORD)).value).to.equal(after)
+      expect(JSON.parse((await zk.get(RECORD)).value!)).to.include(JSON.parse(after))
     })
 })

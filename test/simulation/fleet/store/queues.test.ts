@@ -125,6 +125,39 @@ describe('a queue with a store', function () {
     fleet.heal()
   })
 
+  story('K22: a repeated call that finds nothing to do waits for the store', async (fleet, _queue, zk) => {
+    const queues = upTo(8).map(n => new Queue(zk, `/q${n}`))
+    const failOne = async (each: Queue<unknown>) => {
+      await each.put(1, { key: 'a' })
+      const item = await each.take()
+      await item.fail('of no use')
+      await each.put(2)
+      return item
+    }
+    const letters = await endOf(fleet, Promise.all(queues.map(failOne)))
+    await endOf(fleet, queues[7]!.pause())
+    fleet.failStore(storeFaults.down)
+    const callAll = (limits: { timeout?: number }) => {
+      const calls = [
+        queues[0]!.purge(limits),
+        queues[1]!.putBackAll(limits),
+        queues[2]!.discardAll(limits),
+        queues[3]!.cancel('a', limits),
+        queues[4]!.discard(letters[4]!, limits),
+        queues[5]!.putBack(letters[5]!, limits),
+        queues[6]!.pause(limits),
+        queues[7]!.resume(limits),
+      ]
+      return endOf(fleet, Promise.all(calls.map(call => call.then(String, error => error.code))), 40_000)
+    }
+    for (const limits of [{ timeout: 1000 }, {}])
+      expect(await callAll(limits)).to.deep.equal(Array(8).fill('OPERATION_TIMEOUT'))
+    fleet.heal()
+    expect(await callAll({ timeout: 40_000 })).to.deep.equal(
+      '0 0 0 false NO_NODE NO_NODE undefined undefined'.split(' '),
+    )
+  })
+
   it('K21: keeps the promises of keys through lossy restores', async () => {
     const { violation, counts } = await runTrials(['queue-keys'])
     expect(violation, violation?.message).to.equal(undefined)

@@ -38,7 +38,43 @@ describe('the controls of a queue', () => {
     for (const wrong of [{ limit: -1 }, { limit: 0.5 }, { upTo: 5 }, { all: true }] as never[]) {
       await refused(queue.purge(wrong), 'BAD_ARGUMENTS')
       await refused(queue.putBackAll(wrong), 'BAD_ARGUMENTS')
+      await refused(queue.discardAll(wrong), 'BAD_ARGUMENTS')
     }
+  })
+
+  it('K22: purges no item that was running at the confirmation, and each that was waiting then', async () => {
+    const patient = new Queue(zk, '/q')
+    const worker = await open()
+    await patient.put('put again', { key: 'a' })
+    await new Queue(worker, '/q').take()
+    await patient.put('its next run', { key: 'a' })
+    await patient.putAll(['fails', 'is delayed', 'has failed before'])
+    const [fails, isDelayed] = [await patient.take(), await patient.take()]
+    await (await patient.take()).retry()
+    await patient.put('fails later')
+    const confirmed = { limit: 2, upTo: await zxidOf('entries') }
+    await Promise.all([worker.close(), fails.retry(), isDelayed.retry({ delay: 60_000 })])
+    const failing = new Queue(await open(), '/q')
+    for (const _ of upTo(12)) await (await failing.take()).retry()
+    expect(await queue.purge(confirmed)).to.equal(2)
+    const left = (await zk.getChildren('/q/entries')).map(async id => (await zk.get(`/q/entries/${id}`)).value)
+    expect(await Promise.all(left)).to.have.members(['its next run', 'fails', 'is delayed'])
+  })
+
+  it('K22: discards the confirmed dead letters with their keys, and no other item', async () => {
+    await Promise.all([queue.put(1), queue.put(2, { key: 'a' }), queue.put(3), queue.put(4), queue.put(5)])
+    for (const _ of upTo(2)) await (await queue.take()).fail('no')
+    const upToNow = await zxidOf('dead')
+    await (await queue.take()).fail('no')
+    await queue.take()
+    expect([await queue.discardAll({ limit: 1 }), await queue.discardAll({ upTo: upToNow })]).to.deep.equal([1, 1])
+    expect((await queue.dead()).map(({ value }) => value)).to.deep.equal([3])
+    expect([await queue.discardAll(), await queue.discardAll(), await zk.getChildren('/q/keys')]).to.deep.equal([
+      1,
+      0,
+      [],
+    ])
+    expect(await queue.counts()).to.deep.equal({ waiting: 1, delayed: 0, running: 1, dead: 0 })
   })
 
   it('K22: purges an item that got a value while it ran, once its worker has ended', async () => {
