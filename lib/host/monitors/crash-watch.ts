@@ -5,24 +5,28 @@
  * - Only a member with autopilot announces its stop, so only its silent end counts.
  * - A lost link alone is no crash. The member must also be removed, return as another process, or refuse connections.
  * - A peer that is cut off misses announcements. So it must have served while the member was absent.
+ * - A member tells each new link what it remembers, and all links of a new crash. So the list outlasts a rollout.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
+import { mergedCrashes } from '../../model/members/crashes.js'
 import type { Crash } from '../../model/messages/inspection.js'
 import type { Clock } from '../../platform/clock.js'
+import { encodeReportFrame, type WitnessFrame } from '../../platform/transport/report-frame.js'
 import type { Link } from '../links/link.js'
 import type { Neighbours } from '../links/neighbours.js'
 
 const KEPT_MS = 86_400_000
 const CRASHES_MAX = 20
 
-type WatchedLink = Pick<Link, 'peer' | 'incarnation' | 'notice'>
+type WatchedLink = Pick<Link, 'peer' | 'incarnation' | 'notice' | 'sendFrame'>
 type Status = Pick<PeerStatus, 'list' | 'serving' | 'confirming'>
 
 interface Run {
   readonly link: WatchedLink
   /** Names the thread of the member (`sourceOf`). It arrives just after the link. */
   source?: string | undefined
+  host?: string | undefined
 }
 
 interface Absence extends Run {
@@ -33,12 +37,20 @@ interface Absence extends Run {
 export class CrashWatch {
   readonly #clock: Pick<Clock, 'wall'>
   readonly #neighbours: () => Pick<Neighbours, 'stateOf' | 'errorsOf'>
+  readonly #hostname: () => string | undefined
   readonly #linked = new Map<PeerId, Run>()
   readonly #absent = new Map<PeerId, Absence>()
   #recorded: readonly Crash[] = []
+  /** What other members have told. It may repeat what this one has recorded. */
+  #inherited: readonly Crash[] = []
   #status: Status | undefined
 
-  constructor(clock: Pick<Clock, 'wall'>, neighbours: () => Pick<Neighbours, 'stateOf' | 'errorsOf'>) {
+  constructor(
+    clock: Pick<Clock, 'wall'>,
+    neighbours: () => Pick<Neighbours, 'stateOf' | 'errorsOf'>,
+    hostname: () => string | undefined,
+  ) {
+    this.#hostname = hostname
     this.#clock = clock
     this.#neighbours = neighbours
   }
@@ -52,12 +64,18 @@ export class CrashWatch {
     const listed = [...this.#absent].flatMap(([id, { crash, isWitnessed }]) =>
       isWitnessed && isVacant(id) ? crash : [],
     )
-    const since = this.#clock.wall() - KEPT_MS
-    return [...this.#recorded, ...listed].filter(({ at }) => at > since).slice(-CRASHES_MAX)
+    return this.#withInherited([...this.#recorded, ...listed])
   }
 
   linked(link: WatchedLink): void {
     this.#linked.set(link.peer, { link })
+    this.#tell(link)
+  }
+
+  told({ peer }: Pick<Link, 'peer'>, { host, crashes }: WitnessFrame): void {
+    const run = this.#linked.get(peer)
+    if (run !== undefined) run.host = host
+    this.#inherited = this.#withInherited(crashes.slice(-CRASHES_MAX))
   }
 
   /** For each clock frame of a link. */
@@ -76,7 +94,7 @@ export class CrashWatch {
     this.#linked.delete(id)
     const member = this.#status?.list.members.find(each => each.id === id)
     if (run?.link.notice === undefined || run.link.notice.intent !== undefined || !member || member.leaving) return
-    const crash = { id, at: this.#clock.wall(), address: member.address, service: member.service }
+    const crash = { id, at: this.#clock.wall(), address: member.address, service: member.service, host: run.host }
     this.#absent.set(id, { ...run, crash, isWitnessed: false })
     this.statusChanged(this.#status!)
   }
@@ -93,6 +111,19 @@ export class CrashWatch {
   }
 
   #record({ crash, isWitnessed }: Absence): void {
-    if (isWitnessed) this.#recorded = [...this.#recorded, crash].slice(-CRASHES_MAX)
+    if (!isWitnessed) return
+    this.#recorded = [...this.#recorded, crash].slice(-CRASHES_MAX)
+    for (const { link } of this.#linked.values()) this.#tell(link)
+  }
+
+  #withInherited(crashes: readonly Crash[]): Crash[] {
+    const since = this.#clock.wall() - KEPT_MS
+    const recent = mergedCrashes([crashes, this.#inherited]).filter(({ at }) => at > since)
+    return recent.slice(0, CRASHES_MAX).reverse()
+  }
+
+  #tell(link: WatchedLink): void {
+    const [host, crashes] = [this.#hostname(), this.#withInherited(this.#recorded)]
+    if (host !== undefined || crashes.length > 0) link.sendFrame(encodeReportFrame({ witness: { host, crashes } }))
   }
 }

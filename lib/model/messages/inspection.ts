@@ -35,6 +35,8 @@ export interface Crash {
   readonly at: number
   readonly address: string
   readonly service?: string | undefined
+  /** Absent for a member of release 0.12. */
+  readonly host?: string | undefined
 }
 
 export interface InspectedLink {

@@ -1,5 +1,6 @@
 /** What the admin page, `vivarium admin` and `vivarium status` say after kill -9 of an instance. Needs a build. */
 import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -76,6 +77,21 @@ describe('a member that ends without a stop', function () {
     const [, url, token] = /(http\S+)#token=(\S+)/.exec(await admin.line(/#token=/))!
     const remote = await new Site(url!, token).viewWhere('ensemble', ({ members }) => members.length === 2)
     expect([remote.verdict, remote.crashes.map(({ id }) => id)]).to.deep.equal(['degraded', [leader!.id]])
+  })
+
+  it('is named with its host after all its witnesses have been replaced', async () => {
+    const { env, instances } = await startFleet(2)
+    let [killed, last] = instances
+    await killed!.program.kill()
+    for (const _ of [1, 2]) {
+      const next = await startInstance(env)
+      await withVoters(next.site, 2)
+      last!.program.signal('SIGTERM')
+      await last!.program.ended
+      last = next
+    }
+    const { crashes } = await withVoters(last!.site, 1)
+    expect(crashes.map(({ id, host }) => [id, host])).to.deep.equal([[killed!.id, hostname()]])
   })
 
   it('is shown in a browser, and nothing looks current once the server of the page has crashed too', async function () {

@@ -4,6 +4,7 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { mergedCrashes } from '../../../lib/model/members/crashes.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import type { AutopilotNotice } from '../../../lib/platform/transport/autopilot-notice.js'
+import { decodeReportFrame, type WitnessFrame } from '../../../lib/platform/transport/report-frame.js'
 
 const id = 2 as PeerId
 const RUNS: AutopilotNotice = { kind: 'notice', stay: 'permanent' }
@@ -11,25 +12,33 @@ const RUNS: AutopilotNotice = { kind: 'notice', stay: 'permanent' }
 /** A peer that serves, and has a link with member 2. */
 function watching(link: { notice?: AutopilotNotice } = { notice: RUNS }) {
   const facts = { wall: 1000, needed: true, isVacant: false }
-  const watch = new CrashWatch({ wall: () => facts.wall }, () => ({
+  const neighbours = () => ({
     stateOf: () => ({ needed: facts.needed }) as never,
     errorsOf: () => [
-      { text: 'refused', health: 'member-down', isVacant: facts.isVacant },
+      { text: 'refused', health: 'member-down' as const, isVacant: facts.isVacant },
       // The address of a container goes silent soon after its process has ended.
-      { text: 'unreachable', health: 'member-down' },
+      { text: 'unreachable', health: 'member-down' as const },
     ],
-  }))
+  })
+  const watch = new CrashWatch({ wall: () => facts.wall }, neighbours, () => 'own-host')
   const status = (serving: boolean, isListed: boolean) => {
     const members = isListed ? [{ id, address: 'tcp://b:1', role: 'participant' as const }] : []
     watch.statusChanged({ serving, confirming: false, list: { version: ZERO, members } })
   }
   const relink = (source: string) => {
-    watch.linked({ peer: id, incarnation: 'one', notice: link.notice })
+    watch.linked({ peer: id, incarnation: 'one', notice: link.notice, sendFrame() {} })
     watch.heard({ peer: id }, source)
   }
   status(true, true)
   relink('first')
-  return { watch, facts, status, relink, crashed: () => watch.crashes.map(({ at }) => at) }
+  /** Links another member, and returns the frames that it gets. */
+  const listen = (peer: number) => {
+    const frames: WitnessFrame[] = []
+    const sendFrame = (frame: Uint8Array) => void frames.push(decodeReportFrame(frame)!.witness!)
+    watch.linked({ peer: peer as PeerId, incarnation: 'other', notice: RUNS, sendFrame })
+    return frames
+  }
+  return { watch, listen, facts, status, relink, crashed: () => watch.crashes.map(({ at }) => at) }
 }
 
 describe('the watch for crashes', () => {
@@ -73,6 +82,27 @@ describe('the watch for crashes', () => {
       status(true, false)
       expect(crashed()).to.deep.equal([])
     }
+  })
+
+  it('tells its links of a crash with its host, and each later link too', () => {
+    const { watch, listen, status } = watching()
+    const before = listen(3)
+    watch.told({ peer: id }, { host: 'host-b', crashes: [] })
+    watch.unlinked(id)
+    status(true, false)
+    const told = { host: 'own-host', crashes: [{ id, at: 1000, address: 'tcp://b:1', host: 'host-b' }] }
+    expect([before, listen(4)]).to.deep.equal([[{ host: 'own-host', crashes: [] }, told], [told]])
+  })
+
+  it('inherits each crash once, hands it on, and forgets it a day after it', () => {
+    const { watch, listen, facts, status, crashed } = watching()
+    const crashes = [1010, 51_000, 101_000].map(at => ({ id, at, address: 'tcp://b:1' }))
+    watch.unlinked(id)
+    for (const peer of [3, 4, 3]) watch.told({ peer: peer as PeerId }, { crashes })
+    status(true, false)
+    expect(crashed()).to.deep.equal([1000, 51_000, 101_000])
+    facts.wall = 86_400_000 + 60_000
+    expect(listen(5)[0]!.crashes).to.deep.equal(crashes.slice(2))
   })
 
   it('lists a crash once for all its witnesses, and a repeated one each time', () => {
