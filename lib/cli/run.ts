@@ -6,6 +6,7 @@
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
 import { whyNotDurable } from '../client/durable.js'
+import { internalsOf } from '../client/session/client-internals.js'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { nearest } from '../platform/nearest.js'
 import { FOLDER, inFolder, SECRET } from '../start/folder/default-folder.js'
@@ -110,6 +111,7 @@ async function perform(
   try {
     exitCode = (await command.run(call)) ?? 0
     const hasWritten = command.writes && tried !== undefined && !words.flags['dry-run'] && !stop?.signal.aborted
+    if (hasWritten && exitCode === 0) await internalsOf(await call.connect()).durability.ofReadsAlone(call.signal)
     const warning = hasWritten && (await whyNotDurable(await call.connect(), call.signal))
     if (warning) out.warn(warning)
     if (!stop?.signal.aborted) await out.drained()

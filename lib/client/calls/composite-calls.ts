@@ -62,8 +62,10 @@ async function deleteSubtree(
   scope: CallScope,
 ): Promise<void> {
   if (version !== undefined && version !== -1) {
-    const { stat } = await requests.get(path, scope, same)
-    if (stat.version !== version) throw new ZooKeeperError('BAD_VERSION', `delete ${path}`, { path })
+    // The delete reports a missing znode, because only its answer waits for the store.
+    const found = await except('NO_NODE', requests.get(path, scope, same))
+    if (found !== undefined && found.stat.version !== version)
+      throw new ZooKeeperError('BAD_VERSION', `delete ${path}`, { path })
   }
   for (let hasExisted = false; ; hasExisted = true) {
     const deleting = requests.delete(path, version, scope)

@@ -147,6 +147,7 @@ export class ZnodeHistoryReader<T> {
     const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
     const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
     const steps = this.#stepsFor(found)
+    if (steps.length === 0) return () => this.#requests.stored(path, scope).then(() => [])
     return () => this.#restore(steps, then, recursive, scope)
   }
 
@@ -195,6 +196,7 @@ export class ZnodeHistoryReader<T> {
           steps.map(step => chroot.toClient(step.path)),
           scope,
         )
+      else if (!dryRun) await this.#requests.stored(path, scope)
       return [...wanted.keys()].map(each => chroot.toClient(each))
     }
   }
@@ -214,7 +216,7 @@ export class ZnodeHistoryReader<T> {
   async #restore(steps: readonly MultiStep[], then: Zxid, recursive: boolean, scope: CallScope): Promise<string[]> {
     const paths = steps.map(step => this.#requests.chroot.toClient(step.path))
     try {
-      if (steps.length > 0) await this.#requests.multi(steps, paths, scope)
+      await this.#requests.multi(steps, paths, scope)
     } catch (error) {
       throw hasCode(error, 'NOT_EMPTY') ? notEmptyError(error as ZooKeeperError, then, recursive) : error
     }

@@ -2,6 +2,7 @@
  * Which writes wait for the store. docs/guide/crashes.md has the same rules for users.
  * - A change waits unless it concerns only ephemeral znodes and empty containers.
  * - So does an answer that callers take for success: NODE_EXISTS, NO_NODE for a delete, and checks without a change.
+ * - The absence of a container needs the deletes that have emptied it.
  * - A conflict confirms nothing, so its retry need not wait.
  */
 import type { DataTree } from '../../core/tree/data-tree.js'
@@ -12,7 +13,7 @@ import { later, ZERO, type Zxid } from '../../model/zxid.js'
 import type { UnstoredWrites } from './unstored-writes.js'
 
 type Step = MultiStep | SetAclRequest
-type Changes = Pick<UnstoredWrites, 'changeOf' | 'stateOf' | 'childrenOf'>
+type Changes = Pick<UnstoredWrites, 'changeOf' | 'changeBelow' | 'stateOf' | 'childrenOf'>
 
 function stepsOf(request: ZnodeWrite): readonly Step[] {
   return request.kind === 'multi' ? request.steps : [request]
@@ -30,15 +31,18 @@ export function neededBy(request: ZnodeWrite, response: Response, changes: Chang
       step?.kind === 'create'
         ? code === 'NODE_EXISTS' && isLasting(step)
         : step?.kind === 'delete' && code === 'NO_NODE'
-    return isAsWanted ? changes.stateOf(step!.path) : ZERO
+    if (!isAsWanted) return ZERO
+    return step!.kind === 'delete' ? changes.childrenOf(step!.path) : changes.stateOf(step!.path)
   }
   const onlyChecks = steps.every(({ kind }) => kind === 'check')
   return steps.reduce((needs, step, at) => {
     const result = results[at]
+    if (step.kind === 'delete') return later(needs, later(changes.changeOf(step.path), changes.changeBelow(step.path)))
     if (step.kind !== 'check')
       return later(needs, changes.changeOf(result?.kind === 'created' ? result.path : step.path))
     if (!onlyChecks) return needs
-    return later(needs, step.read?.of === 'children' ? changes.childrenOf(step.path) : changes.stateOf(step.path))
+    const isOfChildren = step.read?.of === 'children' || step.read?.of === 'absence'
+    return later(needs, isOfChildren ? changes.childrenOf(step.path) : changes.stateOf(step.path))
   }, ZERO)
 }
 

@@ -19,7 +19,7 @@ export class Member {
   /** What it has sent to the other member, and what it has asked its store for. */
   readonly frames: ReportFrame[] = []
   readonly uploads: Zxid[] = []
-  readonly #replica = { zxid: ZERO, tree: new Map() }
+  readonly #replica = { zxid: ZERO, tree: new Map([['/a', { owner: undefined }]]) }
   readonly #store: Pick<StoreStatus['writes'], 'ask' | 'onStored'> = {
     ask: wanted => {
       if (wanted !== ZERO) this.uploads.push(wanted)

@@ -31,10 +31,10 @@ const ALREADY = new Error('the value is there already')
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
 type JsonClient = Client<any>
 type Calls = Record<string, () => Promise<unknown>>
-type Place = 'leader' | 'follower' | 'remote'
+export type Place = 'leader' | 'follower' | 'remote'
 
 /** A client of an idle fleet of three. One in another process holds a lock, so the record has its session. */
-async function clientAt(fleet: StoredFleet, place: Place, durable = true): Promise<JsonClient> {
+export async function clientAt(fleet: StoredFleet, place: Place, durable = true): Promise<JsonClient> {
   fleet.application.isIdle = true
   if (fleet.wanted.length === 0) fleet.add(3)
   await fleet.until(ROW, () => fleet.wanted.some(each => !each.votes || !each.serves) && 'too few voters')
@@ -61,7 +61,7 @@ function allEnd(fleet: StoredFleet, calls: Calls, withinMs: number, ends = begin
   return fleet.until(ROW, problem, withinMs)
 }
 
-async function crash(fleet: StoredFleet, count: number): Promise<JsonClient> {
+export async function crash(fleet: StoredFleet, count: number): Promise<JsonClient> {
   for (const each of fleet.wanted) each.kill()
   fleet.heal()
   fleet.add(count)
