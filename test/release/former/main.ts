@@ -10,14 +10,13 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { WORKERS } from '../../support/lanes/lanes.js'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { write } from '../bundlers/project.js'
 import { checkOutWithPackage } from './checkout.js'
 import { exceptions, FORMER_RELEASE } from './exceptions.js'
 
 const FOLDER = 'test/docs'
-/** Tests on real time mostly wait. */
-const JOBS = 4
 
 /** A hook for mocha. It removes the excepted ones, so that `--grep` stays free. */
 const withoutTitles = (titles: readonly string[]) => `
@@ -54,7 +53,7 @@ try {
   for (const { reason, files = [], titles = [] } of exceptions)
     console.log([reason, ...files, ...titles].join('\n    '))
   const hooks = ['--require', './test/support/lanes/setup.ts', '--require', './excepted.mjs']
-  const parallel = files.length > 1 ? ['--parallel', '--jobs', `${JOBS}`] : []
+  const parallel = files.length > 1 && WORKERS > 1 ? ['--parallel', '--jobs', `${WORKERS}`] : []
   const args = ['node_modules/mocha/bin/mocha.js', ...files, ...hooks, ...parallel, ...options]
   const mocha = spawn(process.execPath, args, { cwd: folder, stdio: 'inherit' })
   // Mocha passes only SIGINT on to the process that runs the tests.

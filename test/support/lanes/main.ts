@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { root } from '../built.js'
 import { temporaryFolder } from '../temporary-folders.js'
 import { slowestFiles } from './file-times.js'
-import { laneOf, MIXED_LANES, pathInTests, testFiles } from './lanes.js'
+import { laneOf, MIXED_LANES, pathInTests, testFiles, WORKERS } from './lanes.js'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 /** The objects of a simulation die young. A large young generation avoids copying them. */
@@ -35,12 +35,10 @@ if (files.length === 0) {
   process.exit(2)
 }
 
-// Tests on real time mostly wait, so four workers fit on two cores.
-const jobs = ['unit', 'prose', 'simulated'].includes(names) ? 2 : 4
 const args = [MOCHA, ...(names === 'simulated' ? FOR_SIMULATIONS : []), ...files.map(file => join('test', file))]
 // With --parallel and one job, mocha cannot load ES modules. A debugger sees no worker.
-const isSerial = /(^| )((--jobs|-j)[ =]?[01]|--inspect\S*)( |$)/.test(options.join(' '))
-if (files.length > 1 && !isSerial) args.push('--parallel', '--jobs', `${jobs}`)
+const isSerial = WORKERS === 1 || /(^| )((--jobs|-j)[ =]?[01]|--inspect\S*)( |$)/.test(options.join(' '))
+if (files.length > 1 && !isSerial) args.push('--parallel', '--jobs', `${WORKERS}`)
 // setup.ts reads these variables.
 const times = join(temporaryFolder(), 'times')
 const env = { ...process.env, TEST_TIMES: times, TEST_LANES: paths.length === 0 ? names : '' }
