@@ -115,17 +115,25 @@ export class TreeSide {
     const options = { signal, timeout: this.#timeout }
     let root = found.znodes.get(this.root)?.stat
     if (root === undefined) {
-      if (changes.length === 0) return
+      if (changes.length === 0) return this.#stored(found, signal)
       await this.#client.create(this.root, undefined, { parents: true, ifMissing: true, acl: this.#acl, ...options })
       root = (await this.#client.get(this.root, options)).stat
     }
     const steps = [...this.#stepsOf(changes, found.znodes), ...record.read.stepsTo(record.next, root.czxid, this.#acl)]
-    if (steps.length === 0) return
+    if (steps.length === 0) return this.#stored(found, signal)
     await this.#send(steps, signal).catch((cause: ZooKeeperError) => {
       if (cause.code !== 'NO_AUTH' || !cause.path?.startsWith(RECORD_PATHS)) throw cause
       const why = `a sync records its files in ${cause.path}. Let this client create znodes below /zookeeper`
       throw new ZooKeeperError('NO_AUTH', why, { cause })
     })
+  }
+
+  /** A pass without a change confirms what it has read, which the store may still lack. */
+  #stored({ znodes }: TreeContent, signal: AbortSignal | undefined): Promise<void> {
+    let last: bigint | undefined
+    for (const { stat } of znodes.values())
+      for (const zxid of [stat.mzxid, stat.pzxid]) if (last === undefined || zxid > last) last = zxid
+    return internalsOf(this.#client).durability.storedWithin(last, { signal, timeout: this.#timeout })
   }
 
   async #send(steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal | undefined): Promise<void> {
