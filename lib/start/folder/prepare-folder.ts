@@ -5,6 +5,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
 import { FileProcesses, PROCESSES } from '../../store/file/file-processes.js'
+import { lackOfFileSystem, tryFileSystem } from '../../store/file/file-system-faults.js'
 import { createOnce } from '../../store/file/folder-files.js'
 import { namesIn } from '../files.js'
 import type { Variables } from '../variables.js'
@@ -12,10 +13,11 @@ import { FOLDER, inFolder, SECRET, STORE, storeOf } from './default-folder.js'
 
 const ELSEWHERE =
   'Set VIVARIUM_DATA_DIR to a directory that this user can write, or VIVARIUM_DATA_DIR=:memory: to keep no data'
+const ON_DISK = 'Set VIVARIUM_DATA_DIR to a directory on a local disk, or VIVARIUM_DATA_DIR=:memory: to keep no data'
 
 /**
  * Creates what the folder lacks. Processes that do so at the same time get the same secret.
- * @throws BAD_OPTIONS if it cannot be written, or has lost its secret
+ * @throws BAD_OPTIONS if it cannot be written, is on an unfit file system, or has lost its secret
  */
 export async function prepareFolder(variables: Variables): Promise<void> {
   const folder = inFolder()
@@ -23,12 +25,19 @@ export async function prepareFolder(variables: Variables): Promise<void> {
     await mkdir(folder, { recursive: true, mode: 0o700 })
     accessSync(folder, constants.R_OK | constants.W_OK)
     await createOnce(join(folder, '.gitignore'), '*\n')
-    // The listing comes first: another process writes the secret before its store.
-    const hasStore = namesIn(folder).some(name => name.startsWith(STORE))
-    if (!hasStore) await createOnce(join(folder, SECRET), `${randomBytes(32).toString('hex')}\n`)
+    await tryFileSystem(folder)
+    // The listing comes first: another process writes the secret before its store. A lock alone needs no secret.
+    const stores = namesIn(folder).filter(name => name.startsWith(STORE))
+    const hasData = stores.some(store => namesIn(join(folder, store)).some(name => name.endsWith('.object')))
+    if (!hasData) await createOnce(join(folder, SECRET), `${randomBytes(32).toString('hex')}\n`)
     await new FileProcesses(join(storeOf(variables), PROCESSES)).endCopies()
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException
+    const lack = lackOfFileSystem(cause as NodeJS.ErrnoException)
+    if (lack !== undefined)
+      throw new ZooKeeperError('BAD_OPTIONS', `start: the file system of ${folder} ${lack} (${code}). ${ON_DISK}`, {
+        cause,
+      })
     const ifCopied = existsSync(folder) ? `. If a build has copied it, add the line ${FOLDER} to .dockerignore` : ''
     throw new ZooKeeperError('BAD_OPTIONS', `start: ${folder} cannot be written (${code}). ${ELSEWHERE}${ifCopied}`, {
       cause,
