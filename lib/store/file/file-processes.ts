@@ -3,11 +3,14 @@
  * between threads, processes and containers.
  * - A process locks the folder `ID`, and then names the inode of the locked file in it. A free lock is a proof only if
  *   that is still the file. So a deleted or copied folder proves nothing, and its process locks a new one.
+ * - A free lock proves nothing if its process has another mount, which may keep its locks to itself. That process is
+ *   asked instead, and counts as running until it has been silent for long (life-signs.ts).
  * - An empty file `ID.ended` replaces the folder of an ended process. Those that were last asked for are kept.
  */
 import { randomInt, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { systemClock } from '../../platform/clock.js'
 import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.js'
 import {
   removeFile,
@@ -19,6 +22,8 @@ import {
 import type { FileLock } from '../../storage/level/directory/file-lock.js'
 import { isLockId, newLockId } from '../lock-id.js'
 import type { ProcessRegistry, ProcessState } from '../store.js'
+import { answerQuestions, type LifeSign, Questions } from './life-signs.js'
+import { type ProcessPlace, placeOf } from './process-place.js'
 
 /** The folder of the locks in a store's directory. */
 export const PROCESSES = 'vivarium.processes'
@@ -31,18 +36,30 @@ const SWEPT = 2
 /** After this time, a folder without a valid inode belongs to no process that is registering. */
 const ABANDONED_MS = 3_600_000
 
+export interface FileProcessesOptions {
+  /** Tells a file from its copies, and from the same file on another mount, without blanks. Then no place is needed. */
+  readonly identify?: (file: string) => Promise<string>
+  readonly place?: (directory: string) => Promise<ProcessPlace>
+  readonly now?: () => number
+}
+
 export class FileProcesses implements ProcessRegistry {
   readonly #root: string
   readonly #identify: (file: string) => Promise<string>
+  readonly #placeOf: FileProcessesOptions['place']
+  readonly #questions: Questions
   readonly #own = new Map<string, FileLock | undefined>()
+  readonly #stopAnswers: (() => void)[] = []
+  #place: ProcessPlace | undefined
   #isClosed = false
   /** The changes of the own locks run one at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
-  /** @param identify tells a file from its copies, without blanks */
-  constructor(directory: string, identify = inodeOf) {
+  constructor(directory: string, { identify, place = placeOf, now = systemClock().now }: FileProcessesOptions = {}) {
     this.#root = directory
-    this.#identify = identify
+    this.#identify = identify ?? inodeOf
+    this.#placeOf = identify === undefined ? place : undefined
+    this.#questions = new Questions(now)
   }
 
   register(): Promise<string> {
@@ -54,6 +71,7 @@ export class FileProcesses implements ProcessRegistry {
     return this.#inTurn(async () => {
       if (this.#isClosed) throw new Error('the store is closed')
       const isNew = !this.#own.has(id)
+      if (isNew && this.#placeOf) this.#stopAnswers.push(answerQuestions(join(this.#root, id)))
       await this.#keepLocked(id)
       if (isNew) await this.#sweep(id)
       return id
@@ -63,7 +81,7 @@ export class FileProcesses implements ProcessRegistry {
   async stateOf(id: string): Promise<ProcessState> {
     if (!isLockId(id)) return 'missing'
     if (this.#own.has(id)) return 'running'
-    const state = await this.#tryLock(id).catch(unlessUnreadable)
+    const state = await this.#look(id).catch(unlessUnreadable)
     // Another process may have found the end first.
     const ended = join(this.#root, id + ENDED)
     if (!(await stat(ended).catch(unlessMissing))) return state ?? 'missing'
@@ -71,6 +89,31 @@ export class FileProcesses implements ProcessRegistry {
     const { mtime } = await stat(this.#root)
     await utimes(ended, mtime, mtime).catch(unlessUnreadable)
     return 'ended'
+  }
+
+  /** Whether the lock of a process can be taken, also if that proves nothing. */
+  async looksFree(id: string): Promise<boolean> {
+    if ((await this.stateOf(id)) === 'ended') return true
+    if (!(await this.#differs(id, 'locks').catch(unlessUnreadable))) return false
+    return (await this.#tryLock(id, false).catch(unlessUnreadable)) === 'ended'
+  }
+
+  /** Whether a process in another network holds its lock, or has just answered. */
+  async runsInOtherNetwork(id: string): Promise<boolean> {
+    if (!(await this.#differs(id, 'network'))) return false
+    const sign = await this.signOf(id)
+    return sign === undefined || sign === 'silent' ? (await this.stateOf(id)) === 'running' : sign === 'answered'
+  }
+
+  /** Asks a process on another mount. Undefined for any other. */
+  async signOf(id: string): Promise<LifeSign | undefined> {
+    if (!(await this.#differs(id, 'locks'))) return undefined
+    return this.#questions.ask(join(this.#root, id)).catch(unlessMissing)
+  }
+
+  /** Writes down an end of which the caller has other evidence. */
+  end(id: string): Promise<'ended'> {
+    return this.#markEnded(id, undefined)
   }
 
   /**
@@ -81,7 +124,8 @@ export class FileProcesses implements ProcessRegistry {
     for (const id of ((await readdir(this.#root).catch(unlessMissing)) ?? []).filter(isLockId)) {
       // A process that is registering has no mark yet.
       const mark = await readFile(join(this.#root, id, INODE), 'utf8').catch(unlessMissing)
-      if (mark && (await this.#markOf(id)) === undefined) await this.#markEnded(id, undefined)
+      // Another mount may give the same file another inode.
+      if (mark && (await this.#markOf(id)) === undefined && !(await this.#differs(id, 'locks'))) await this.end(id)
     }
   }
 
@@ -101,6 +145,7 @@ export class FileProcesses implements ProcessRegistry {
   close(): Promise<void> {
     this.#isClosed = true
     return this.#inTurn(async () => {
+      for (const stop of this.#stopAnswers.splice(0)) stop()
       const own = [...this.#own]
       this.#own.clear()
       await Promise.all(own.map(([id, lock]) => this.#markEnded(id, lock).catch(unlessMissing)))
@@ -125,12 +170,32 @@ export class FileProcesses implements ProcessRegistry {
     const lock = await lockDirectory(folder)
     if (lock === undefined) throw new Error(`another process has locked ${folder}`)
     this.#own.set(id, lock)
-    await writeDurably(join(folder, INODE), Buffer.from(`${await this.#inodeOf(id)} ${randomUUID()}`))
+    const place = await this.#ownPlace()
+    const mark = [await this.#inodeOf(id), randomUUID(), ...(place ? [place.locks, place.network] : [])]
+    await writeDurably(join(folder, INODE), Buffer.from(mark.join(' ')))
     // The proof must also hold after a power cut.
     await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
   }
 
-  async #tryLock(id: string): Promise<ProcessState> {
+  async #look(id: string): Promise<ProcessState> {
+    const sign = await this.signOf(id)
+    return sign === undefined || sign === 'silent' ? this.#tryLock(id) : 'running'
+  }
+
+  /** False for a process that names no place, as one of release 0.12. */
+  async #differs(id: string, part: keyof ProcessPlace): Promise<boolean> {
+    if (this.#placeOf === undefined || !isLockId(id)) return false
+    const mark = await readFile(join(this.#root, id, INODE), 'utf8').catch(unlessMissing)
+    const [, , locks, network] = mark?.split(' ') ?? []
+    return network !== undefined && { locks, network }[part] !== (await this.#ownPlace())![part]
+  }
+
+  async #ownPlace(): Promise<ProcessPlace | undefined> {
+    this.#place ??= await this.#placeOf?.(this.#root)
+    return this.#place
+  }
+
+  async #tryLock(id: string, isProof = true): Promise<ProcessState> {
     const mark = await this.#markOf(id)
     if (mark === undefined) return 'missing'
     const folder = join(this.#root, id)
@@ -144,9 +209,10 @@ export class FileProcesses implements ProcessRegistry {
     }
     if (lock === undefined) return 'running'
     // With another mark, this lock is on a folder that the process has replaced meanwhile.
-    if ((await this.#markOf(id)) === mark) return this.#markEnded(id, lock)
+    const isSame = (await this.#markOf(id)) === mark
+    if (isSame && isProof) return this.#markEnded(id, lock)
     await lock.release()
-    return 'missing'
+    return isSame ? 'ended' : 'missing'
   }
 
   async #markEnded(id: string, lock: FileLock | undefined): Promise<'ended'> {

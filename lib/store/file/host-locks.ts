@@ -6,7 +6,6 @@
  * - The folders belong to this user alone, so no other user can forge an end.
  * - A folder that fails gives no proof, and never stops the peer.
  */
-import { createHash } from 'node:crypto'
 import { lstat, mkdir, stat, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,6 +14,7 @@ import { newLockId } from '../lock-id.js'
 import type { ProcessLocks } from '../process-locks.js'
 import type { ProcessState } from '../store.js'
 import { FileProcesses } from './file-processes.js'
+import { digest, OVERLAYFS } from './process-place.js'
 
 export interface Host {
   readonly temporaryFolders: readonly string[]
@@ -27,8 +27,6 @@ interface Place {
   readonly processes: FileProcesses
 }
 
-const OVERLAYFS = 0x794c7630
-
 export class HostLocks implements ProcessLocks {
   readonly #id: string
   readonly #places: readonly Place[]
@@ -38,7 +36,8 @@ export class HostLocks implements ProcessLocks {
     this.#id = id
     this.#places = [...new Set(host.temporaryFolders)].map(root => {
       const folder = join(root, `vivarium-locks-${process.getuid?.() ?? 'user'}`)
-      return { folder, processes: new FileProcesses(join(folder, digest(storeName)), file => identityOf(file, host)) }
+      const identify = (file: string) => identityOf(file, host)
+      return { folder, processes: new FileProcesses(join(folder, digest(storeName)), { identify }) }
     })
   }
 
@@ -92,8 +91,4 @@ async function identityOf(file: string, host: Host): Promise<string> {
   if (kernel === undefined) throw new Error('this machine cannot be told from a clone')
   const isOverlay = birthtimeNs !== 0n && (await statfs(file)).type === OVERLAYFS
   return digest(`${kernel} ${isOverlay ? 0 : dev} ${ino} ${birthtimeNs}`)
-}
-
-export function digest(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 32)
 }
