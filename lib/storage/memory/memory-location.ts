@@ -1,9 +1,13 @@
 /** The data location of a `:memory:` peer. It is empty at first, and discards metadata: no later process reads it. */
 import type { PeerId } from '../../model/ids.js'
-import type { DataLocation } from '../storage.js'
+import type { DataLocation, WatchedStorage } from '../storage.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 
-export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): DataLocation {
+/** @param watched for a peer that must refuse writes when a directory outside its storage is gone */
+export function memoryLocation(
+  options: Omit<MemoryStorageOptions, 'peer'>,
+  watched?: Pick<WatchedStorage, 'findMissing'>,
+): DataLocation {
   const nothing = async () => undefined
   /** A tree that is restored before the peer opens must still be there then. */
   let last: { readonly peer: PeerId; readonly storage: MemoryStorage } | undefined
@@ -20,7 +24,7 @@ export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): Dat
     storage(peer, incarnation) {
       if (last?.peer !== peer)
         last = { peer, storage: new MemoryStorage({ ...options, peer, ...(incarnation && { incarnation }) }) }
-      return last.storage
+      return Object.assign(last.storage, watched)
     },
   }
 }

@@ -11,6 +11,7 @@ import path from 'node:path'
 import type { Database } from '../leveldb/database.js'
 import { numbered } from '../leveldb/table-check.js'
 import { numberOf } from '../leveldb/write-ahead-backup.js'
+import { isOtherFile } from './other-file.js'
 
 export interface MissingFile {
   readonly file: string
@@ -76,15 +77,6 @@ export class MissingFiles {
     const isReplaced = isOtherFile(first.stats, stats)
     return isReplaced ? { file, isReplaced } : undefined
   }
-}
-
-/**
- * A snapshot keeps inode and time of birth, and has another device. Some network file systems renumber their inodes,
- * and some report the last change as the time of birth. So both must differ, unless there is no time of birth.
- */
-function isOtherFile(first: BigIntStats, now: BigIntStats): boolean {
-  const hasSameBirth = now.birthtimeNs !== 0n && now.birthtimeNs === first.birthtimeNs
-  return now.dev !== first.dev || (now.ino !== first.ino && !hasSameBirth)
 }
 
 /** Undefined if the folder is gone. Without a free file descriptor, only `stat` can tell that. */
