@@ -2,6 +2,7 @@
 
 import { dirname, join } from 'node:path'
 import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
+import { joinChecks } from '../host/options/join-options.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
 import { defined } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
@@ -98,8 +99,12 @@ export async function ownOptions(
 /** Makes a member of the lone peer. Its other options stay, and so does all that `start` does for a lone peer. */
 async function inDefaultFolder(variables: Variables, { id: _, ...lone }: PeerOptions): Promise<OwnOptions> {
   const { prepareFolder } = await import('./folder/prepare-folder.js')
+  const VIVARIUM_RECOVER = variables.text('VIVARIUM_RECOVER', joinChecks.recover)
+  variables.throwIfRefused()
   await prepareFolder(variables)
-  const member = memberOptions(new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK }))
+  const member = memberOptions(
+    new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK, VIVARIUM_RECOVER }),
+  )
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
   const options = { ...member.peer, ...lone, isDefaultFolder: true }
   return { address: LOOPBACK, make: () => ({ ...options, transport: tcp(member.tcp) }) }

@@ -31,6 +31,8 @@ export interface RestorationFacts {
   readonly hasFleetHere?: boolean
   /** The ms since this peer first found the store empty, if a fleet on another host could use it. */
   readonly sharedEmptyMs?: number | undefined
+  /** The store is in the default folder of `start()`, and no member runs that could complete it. */
+  readonly isDeserted?: boolean | undefined
 }
 
 /**
@@ -53,7 +55,11 @@ export function restorationStep(facts: RestorationFacts): RestorationStep {
   }
   if (hasData) return 'refuse'
   const token = tokenOf(found, backup)
-  return recover === token ? 'begin' : (whyNotRestored(found, backup, token) ?? 'replace')
+  if (recover === token) return 'begin'
+  // A kill after `git clean` leaves whichever objects the members have written again.
+  if (facts.isDeserted && found.version === undefined) return 'begin'
+  if (facts.isDeserted && found.record !== undefined && (found.record.retired || backup === undefined)) return 'replace'
+  return whyNotRestored(found, backup, token) ?? 'replace'
 }
 
 /** A leader that reads the record in time has written it again by then. Each new fleet waits this long, once. */
