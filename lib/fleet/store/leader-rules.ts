@@ -12,6 +12,7 @@ import {
   processIn,
   type RecordContent,
   type Relation,
+  relationOf,
   votingIncarnations,
 } from './record.js'
 import { keptSessions, type SessionFacts } from './sessions/kept-sessions.js'
@@ -70,7 +71,9 @@ export function reviewRecord({ found: { record, version }, relation, known, epoc
     return { kind: 'write', base: known, ...(!isNewStore && { damage: 'deleted' }) }
   }
   if (relation === 'own' && record.epoch > epoch) return { kind: 'deposed' }
-  const isRolledBack = record.generation < (known?.generation ?? 0)
+  // After a failover, a replaced ensemble may have written its record often enough to pass the known generation.
+  const isReplaced = known !== undefined && relationOf(record.list, known.list) === 'predecessor'
+  const isRolledBack = isReplaced || record.generation < (known?.generation ?? 0)
   return isRolledBack ? { kind: 'write', base: known, damage: 'rolled back' } : { kind: 'write', base: record }
 }
 

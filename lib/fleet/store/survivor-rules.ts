@@ -74,7 +74,8 @@ export function endedRecord(
   lossEpoch = record.epoch + UNRECORDED_EPOCHS + 1,
 ): RecordContent {
   const processes = record.processes.filter(({ incarnation }) => holders.has(incarnation))
-  return { ...record, processes, end: { sessionMs: 0, ...(haveAllWaited(record) && { hasWaited: true }) }, lossEpoch }
+  const end = { sessionMs: 0, ...(haveAllWaited(record) && { hasWaited: true as const }) }
+  return { ...waitedOut(record), processes, end, lossEpoch }
 }
 
 /** The record of the ensemble that `voter` recovers from its copy. */
@@ -84,5 +85,10 @@ export function recoveredRecord(record: FleetRecord, list: DynamicConfig, voter:
   const lacksWrites = record.end?.zxid !== undefined && isAfter(record.end.zxid, kept())
   const lossEpoch = record.end === undefined || lacksWrites ? epoch : record.lossEpoch
   const losses = lacksWrites ? [{ kept: kept(), epoch, lacksStored: true }] : record.losses
-  return { ...record, list, epoch, voters: [voter], tieBreak: undefined, end: undefined, lossEpoch, losses }
+  return { ...waitedOut(record), list, epoch, voters: [voter], tieBreak: undefined, end: undefined, lossEpoch, losses }
+}
+
+/** The wait before the end has covered what a failover has lost. So the write gets the present timeline. */
+function waitedOut({ timeline: _, ...record }: FleetRecord): RecordContent {
+  return record
 }

@@ -2,6 +2,7 @@
  * A store in the table `vivarium.objects` of PostgreSQL. Its own schema keeps it from the application's migrations.
  * - Each call is one statement, and no session has any state. So a pooler in transaction mode works.
  * - A version is random. A counter would repeat after a failover to a replica that lacks the last commits.
+ * - A version also names the timeline, so a decision from before a failover is refused after it.
  * - A connection serves no call after a failed one. After a failover it may lead to a replica, or to nothing.
  */
 import { randomUUID } from 'node:crypto'
@@ -51,19 +52,23 @@ export class PostgresStore implements Store {
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
     const row = await this.#find(READ, name, signal)
-    return row && { data: Buffer.from(row.data!, 'base64'), version: row.version!, timeline: row.timeline! }
+    if (row === undefined) return undefined
+    return {
+      data: Buffer.from(row.data!, 'base64'),
+      version: `${row.version}@${row.timeline}`,
+      timeline: row.timeline!,
+    }
   }
 
   async write(name: string, data: Uint8Array, expected: string | undefined, signal: AbortSignal) {
     const version = randomUUID()
     const row = [this.#fleet, checkName(name), version, Buffer.from(data.buffer, data.byteOffset, data.length)]
-    const insert = () => this.#query(INSERT, row, signal)
-    const result = await (expected === undefined
-      ? insert().catch(error =>
-          hasState(error, NO_TABLE) ? this.#query(CREATE, [], signal).then(insert) : fail(error),
-        )
-      : this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable))
-    return result?.rowCount === 1 ? version : undefined
+    if (expected === undefined) {
+      const [created] = (await this.#insert(row, signal)).rows
+      return created && `${version}@${created.timeline}`
+    }
+    const result = await this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable)
+    return result?.rowCount === 1 ? version + expected.slice(expected.indexOf('@')) : undefined
   }
 
   async delete(name: string, signal: AbortSignal): Promise<void> {
@@ -88,6 +93,13 @@ export class PostgresStore implements Store {
       resolve => void this.#pool.end().then(resolve, resolve),
     )
     for (const socket of this.#sockets) socket.destroy()
+  }
+
+  async #insert(row: unknown[], signal: AbortSignal): Promise<PostgresResult> {
+    const result = await this.#query(INSERT, row, signal).catch(unlessNoTable)
+    if (result !== undefined) return result
+    await this.#query(CREATE, [], signal)
+    return this.#query(INSERT, row, signal)
   }
 
   async #find(sql: string, name: string, signal: AbortSignal) {
@@ -137,10 +149,6 @@ export class PostgresStore implements Store {
 
 function hasState(error: unknown, state: string): boolean {
   return (error as { code?: unknown } | undefined)?.code === state
-}
-
-function fail(error: unknown): never {
-  throw error
 }
 
 function unlessNoTable(error: unknown): undefined {

@@ -13,16 +13,6 @@ export const CREATE = `do $$ begin
 exception when unique_violation or duplicate_schema or duplicate_table or duplicate_object then null;
 end $$`
 
-const KEY = 'fleet = $1 and name = $2'
-/** It holds for this transaction, whatever the server or the role has. */
-const IS_DURABLE = "set_config('synchronous_commit', 'on', true) = 'on'"
-export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${IS_DURABLE}
-  on conflict do nothing`
-export const UPDATE = `update vivarium.objects set version = $3, data = $4 where ${KEY} and version = $5 and ${IS_DURABLE}`
-export const DELETE = `delete from vivarium.objects where ${KEY} and ${IS_DURABLE}`
-/** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
-const select = (columns: string) => `select pg_is_in_recovery()::text as replica, ${columns}
-  from (select) as one left join vivarium.objects on ${KEY}`
 /**
  * A promotion changes it, and a restart does not. The new timeline moves from the state of the recovery to that of the
  * next checkpoint, so they are read in that order. Aurora refuses those functions, so each restart counts there.
@@ -31,5 +21,16 @@ const TIMELINE = `case when to_regprocedure('aurora_version()') is null
   then (pg_control_system()).system_identifier || '-' ||
     greatest((pg_control_recovery()).min_recovery_end_timeline, (pg_control_checkpoint()).timeline_id)
   else extract(epoch from pg_postmaster_start_time())::text end`
+const KEY = 'fleet = $1 and name = $2'
+/** It holds for this transaction, whatever the server or the role has. */
+const IS_DURABLE = "set_config('synchronous_commit', 'on', true) = 'on'"
+export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${IS_DURABLE}
+  on conflict do nothing returning ${TIMELINE} as timeline`
+export const UPDATE = `update vivarium.objects set version = $3, data = $4
+  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${IS_DURABLE}`
+export const DELETE = `delete from vivarium.objects where ${KEY} and ${IS_DURABLE}`
+/** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
+const select = (columns: string) => `select pg_is_in_recovery()::text as replica, ${columns}
+  from (select) as one left join vivarium.objects on ${KEY}`
 export const READ = select(`version, encode(data, 'base64') as data, ${TIMELINE} as timeline`)
 export const HAS = select('version')
