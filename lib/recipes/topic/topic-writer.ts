@@ -189,11 +189,13 @@ export class TopicWriter {
     return size
   }
 
+  /** The messages follow, and their wait for the store covers the folder. */
   #createFolder(): Promise<unknown> {
     const { messages } = this.#layout
     const acl = this.#acl!
-    const create = () => this.#zk.create(messages, undefined, { ifMissing: true, acl })
-    return untilDone(this.#internals, undefined, () => inContainers(this.#zk, messages, NEVER, create, acl))
+    const zk = withoutStoreWait(this.#zk)
+    const create = () => zk.create(messages, undefined, { ifMissing: true, acl })
+    return untilDone(this.#internals, undefined, () => inContainers(zk, messages, NEVER, create, acl))
   }
 
   /** Never rejects. */

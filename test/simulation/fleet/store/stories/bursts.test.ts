@@ -61,9 +61,7 @@ describe('a burst of calls with a store', function () {
       const ends = endsOf(upTo(count).map(n => call(n)))
       await fleet.pass(STORE_MS - 1)
       expect(ends).to.deep.equal([])
-      // A new topic takes eight uploads, and another may be in flight. One for each batch would be over fifteen.
-      const uploadsMax = what.endsWith('topic') ? 10 : 8
-      await allDone(fleet, ends, count, uploadsMax * STORE_MS)
+      await allDone(fleet, ends, count, 8 * STORE_MS)
     })
 
   story('an upsert that has shared its create still waits for the store', async (fleet, zk) => {
