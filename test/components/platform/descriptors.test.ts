@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
+import { builtFile, root } from '../../support/built.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const PROGRAM = fileURLToPath(new URL('descriptors.mjs', import.meta.url))
@@ -45,6 +45,24 @@ describe('a shortage of file descriptors', function () {
 
   it('that begins before the first use of each part fails no later use', async () => {
     expect(await useEachPart('before')).to.deep.equal({ refusal: 'EMFILE', failures: {}, reasons: [] })
+  })
+
+  it('that begins during an import fails the later uses of that part', async () => {
+    // Without a store or a disk, nothing else closes a descriptor that the import could get.
+    const program = `
+      import { settings, start } from 'vivarium'
+      import { free, takeAll } from ${JSON.stringify(new URL('descriptors-taken.mjs', import.meta.url))}
+      const zk = await start({ env: { VIVARIUM_DATA_DIR: ':memory:', VIVARIUM_LOG_LEVEL: 'error' }, wait: true })
+      const open = () => settings(zk, '/config', { defaults: {} }).then(() => 'opened', error => error.message)
+      const first = open()
+      takeAll()
+      await first
+      free()
+      console.log(await open())
+      process.exit()`
+    const command = ['-c', 'ulimit -n 256 && exec "$@"', '-', process.execPath, '--input-type=module', '-e', program]
+    const { stdout } = await promisify(execFile)('sh', command, { cwd: root })
+    expect(stdout).to.match(/descriptors ran out during the import.*Restart the process/)
   })
 
   it('that begins during an import says to restart, in each later error and in health()', async () => {
