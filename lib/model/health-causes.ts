@@ -32,7 +32,9 @@ const nextSteps = {
   recovering: 'Wait, or take the step that the log names',
 
   'store-unavailable': "Check the store, the network and this instance's permissions",
-  'store-full': 'Give the store more room, or make the tree smaller',
+  'store-full':
+    'Give the store more room. Unless it refuses every write, you can also delete znodes until writes go on. ' +
+    'Those deletes take effect even if they time out',
   'store-damaged': 'Find out what has deleted or changed the objects of the store',
   'store-conflict': 'Give each fleet a store of its own',
   'store-waits': 'Wait. The instance goes on by itself',

@@ -15,7 +15,7 @@ export function waitLog(clock: Clock, logger: Logger, message: string): (why: st
       typeof cause === 'string' ? { why: cause } : { why: cause.message, health: cause.code, next: cause.next }
     // The next step can change alone, as when it begins to offer a token.
     // The errors of a store that fails differ in each try, by the names of objects and files.
-    const isOfStore = fields.health === 'store-unavailable'
+    const isOfStore = fields.health === 'store-unavailable' || fields.health === 'store-full'
     const text = JSON.stringify(isOfStore ? [fields.health, fields.next] : fields)
     if (warnings.admit(clock.now()) > 0) logger.warn(message, fields)
     else if (text !== last) logger.info(message, fields)

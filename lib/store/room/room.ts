@@ -5,6 +5,7 @@
  *   the index too may gain no room by deletes, as under etcd's space alarm.
  * - The store must take the index before the refusal too. Otherwise the end of such an alarm would cost a backup.
  * - Changes never take the room of the former backup. Only a new base can replace them, and that needs this room.
+ *   Once a base has needed it, they get no further part until a base is committed. So deletes can make one fit.
  */
 import { reasonIn } from '../../model/errors.js'
 import type { Clock } from '../../platform/clock.js'
@@ -69,6 +70,8 @@ export class Room {
   #indexTakenAt = Number.NEGATIVE_INFINITY
   #gaveUpAt = Number.NEGATIVE_INFINITY
   #warnedOfFormerAt = Number.NEGATIVE_INFINITY
+  /** The last refusal of a base, and the id of the base that it was to replace. */
+  #refusedBase: { readonly refusal: unknown; readonly replaces: number | undefined } | undefined
 
   constructor(context: RoomContext) {
     this.#context = context
@@ -86,6 +89,13 @@ export class Room {
 
   withoutDropped(index: Index): Index {
     return without(index, this.#dropped)
+  }
+
+  /** Throws the refusal of the last base if the free room is kept for its next attempt. */
+  requireRoomForPart(purpose: Purpose, index: Index | undefined): void {
+    const refused = this.#refusedBase
+    if (purpose === 'base' || index?.latest === undefined || index.latest.id !== refused?.replaces) return
+    if (this.withoutDropped(index).former === undefined) throw refused.refusal
   }
 
   /** Repeats `write` for as long as it is refused for lack of room, and there is room to free. */
@@ -111,6 +121,7 @@ export class Room {
     const wasIndexTaken = clock.now() < this.#indexTakenAt + RETRYING_MS_MAX
     await endUnfinished(signal).catch(unlessFull)
     const index = await readIndex(signal)
+    if (purpose === 'base') this.#refusedBase = { refusal, replaces: index?.latest?.id }
     if (await garbage.sweep(index ? dueIn(index) : [], signal, 0)) return true
     if (purpose === 'copy') return false
     // If the store refuses all deletes, a backup would be given up for nothing.

@@ -7,6 +7,7 @@ import { isLackOfRoom } from '../../../lib/store/room/lack-of-room.js'
 import { StoredBackups } from '../../../lib/store/stored-backups.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
+import { SkippingClock } from '../../support/stores/skipping-clock.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
 import { change, encrypted, intercepted, noise, OLD, signal } from './stores.js'
 
@@ -264,5 +265,56 @@ describe('backups in a store that is full or busy', () => {
     const layers = await open(reader).fetch('latest', signal)
     for (const counter of [100, 101, 102]) await base(counter)
     expect(await counters(layers)).to.eql([6, 8])
+  })
+})
+
+describe('backups on a full disk, where the index needs room beside its last version', () => {
+  const origin = (counter: number) => ({ zxid: zxid(1, counter), bootstrapId: 'first' })
+  async function* noiseOf(bytes: number): AsyncGenerator<Uint8Array> {
+    yield noise(bytes)
+  }
+
+  async function begin() {
+    const [shared, clock] = [new MemoryStore({ maxBytes: 16_384 }), new SkippingClock()]
+    const store = shared.open()
+    const disk = { bytes: Number.POSITIVE_INFINITY }
+    const used = async () => {
+      const objects = await Promise.all(shared.names().map(name => store.read(name, signal)))
+      return objects.reduce((sum, each) => sum + each!.data.length, 0)
+    }
+    const write: Store['write'] = async (name, data, ...rest) =>
+      (await used()) + data.length > disk.bytes ? Promise.reject(FULL_DISK) : store.write(name, data, ...rest)
+    const backups = new StoredBackups(encrypted({ ...store, write }, [OLD], new VirtualClock()), clock)
+    await backups.upload(origin(1), noiseOf(10_000), signal)
+    return { backups, leave: async (bytes: number) => (disk.bytes = (await used()) + bytes) }
+  }
+
+  const uploads = {
+    base: (backups: StoredBackups, bytes: number) => backups.upload(origin(2), noiseOf(bytes), signal),
+    async 'reserved base'(backups: StoredBackups, bytes: number) {
+      const reserved = (await backups.reserveBase(origin(2), signal))!
+      await reserved.write(zxid(1, 2), noiseOf(bytes), {})
+      await reserved.commit().finally(reserved.release)
+    },
+  }
+  for (const [what, upload] of Object.entries(uploads))
+    for (const [bytes, left] of [
+      [8000, 8200],
+      [20_000, 16_450],
+    ] as const)
+      it(`A42: takes a smaller base after a ${what} of ${bytes} bytes has left no room for the index`, async () => {
+        const { backups, leave } = await begin()
+        await leave(left)
+        await refused(upload(backups, bytes), 'STORE_FAILED')
+        expect((await backups.upload(origin(3), noiseOf(1000), signal))?.zxid).to.eql(zxid(1, 3))
+        await backups.verify(signal)
+      })
+
+  it('A42: commits a base without the former backup if its changes fill the index', async () => {
+    const { backups, leave } = await begin()
+    await backups.addInline({ ...origin(2), after: zxid(1, 1), compressed: Buffer.from(noise(5000)) }, signal)
+    await leave(3000)
+    await backups.upload(origin(3), noiseOf(1000), signal)
+    expect((await backups.list(signal)).map(each => [each.kind, each.zxid.counter])).to.eql([['latest', 3]])
   })
 })

@@ -104,7 +104,8 @@ export const fullStoreStories: readonly ProgressStory[] = [
       await put(fleet, '/large', 30_000)
       for (const bytes of [17_000, 17_000, 17_000]) await put(fleet, '/a', bytes)
       fleet.heal()
-      fleet.failStore(quota(fleet.store, 3 + 2 * 4))
+      // A base of three parts, its changes, and the next base.
+      fleet.failStore(quota(fleet.store, 3 + 3 + 2 + 4))
       for (const bytes of sizes) await put(fleet, bytes > 6000 ? '/a' : '/b', bytes)
       await goesOn(fleet)
       await fleet.reports(ROW, fleet.leader, 'store-full', 0)
