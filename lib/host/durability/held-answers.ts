@@ -43,7 +43,7 @@ interface Held {
 export class HeldAnswers {
   readonly #deps: Dependencies
   /** The unanswered writes that may wait, and the answers that replace those of the core, by cxid. */
-  readonly #sent = new Map<number, ZnodeWrite | ErrorResponse>()
+  #sent = new Map<number, ZnodeWrite | ErrorResponse>()
   readonly #held: Held[] = []
   #waitsItself: boolean
   /** The last zxid for which the client waits by itself, and the last that it knows to be stored. */
@@ -95,7 +95,7 @@ export class HeldAnswers {
     // A lease must learn of these at once.
     if (item.kind === 'serving' || item.kind === 'closing') return deliver(item)
     const held = item.kind === 'reply' ? this.#answer(item) : { item, needs: ZERO }
-    if (item.kind === 'fail') this.#sent.delete(item.cxid)
+    if (item.kind === 'fail') this.#forget(item.cxid)
     if (!this.isHolding && held.needs === ZERO) return deliver(held.item)
     this.#held.push({ ...held, until: clock.now() + (this.isLate ? 0 : this.#limitMs) })
     this.#deps.writes.listeners.add(this.#release)
@@ -110,13 +110,18 @@ export class HeldAnswers {
     this.#release()
   }
 
+  /** The former tables of an old Map are old too, and would keep the answered requests with their data. */
+  #forget(cxid: number): void {
+    if (this.#sent.delete(cxid) && this.#sent.size === 0) this.#sent = new Map()
+  }
+
   #answer(item: Extract<Item, { readonly kind: 'reply' }>): Omit<Held, 'until'> {
     const { writes } = this.#deps
     const sent = this.#sent.get(item.cxid)
     // The answer to a close ends the client, so the results that it holds back come first.
     if (item.cxid === this.#closeCxid) return { item, needs: this.#awaited }
     if (sent === undefined) return { item, needs: ZERO }
-    this.#sent.delete(item.cxid)
+    this.#forget(item.cxid)
     if (sent.kind === 'error') return { item: { ...item, response: sent }, needs: ZERO }
     const needs = neededBy(sent, item.response, writes)
     writes.want(needs)

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
+const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void
 const markers = new FinalizationRegistry<() => void>(finalized => finalized())
 
 /** Resolves when all unreachable objects are freed, and their finalizers have run. */
@@ -21,4 +21,12 @@ export async function collectGarbage(): Promise<void> {
   await setImmediate()
   collect()
   while (!isFinalized) await setImmediate()
+}
+
+/** Collects only the young generation. The second collection waits until the buffers of the first are freed. */
+export async function collectYoungGarbage(): Promise<void> {
+  for (const _ of [1, 2]) {
+    collect({ type: 'minor' })
+    await setImmediate()
+  }
 }
