@@ -2,7 +2,7 @@
 import { bootstrapIdOf, originOf, recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { LOSSES_MAX, type LossyRestore } from '../../model/messages/durability.js'
-import { earlier, ZERO } from '../../model/zxid.js'
+import { earlier, isAfter, ZERO, type Zxid } from '../../model/zxid.js'
 import { haveAllWaited, type RecordContent } from './record.js'
 
 /** A first start, and a restore by release 0.4, leave only `lossEpoch`. Anything before it may be lost. */
@@ -43,10 +43,19 @@ export function inferredLosses(list: DynamicConfig): readonly LossyRestore[] | u
   return [{ kept, epoch: kept.epoch + 1 }]
 }
 
+/** For the record of a new ensemble whose backup has grown since it was written. */
+export function withKept(record: RecordContent, kept: Zxid): RecordContent {
+  const isOwn = (loss: LossyRestore) => loss.epoch === record.list.version.epoch && isAfter(kept, loss.kept)
+  return { ...record, losses: record.losses?.map(each => (isOwn(each) ? { ...each, kept } : each)) }
+}
+
 /** Carries the list over to the next record. Only a new ensemble adds to it, and may bring its own `lacksStored`. */
 export function withLosses(next: RecordContent, old: RecordContent | undefined, wall: number): RecordContent {
   if (old === undefined) return next.lossEpoch === undefined ? { ...next, losses: inferredLosses(next.list) } : next
-  if (bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) return { ...next, losses: old.losses ?? next.losses }
+  if (bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) {
+    const own = next.losses?.find(({ epoch }) => epoch === next.list.version.epoch)
+    return withKept({ ...next, losses: old.losses ?? next.losses }, own?.kept ?? ZERO)
+  }
   const lossEpoch = next.lossEpoch && Math.min(next.lossEpoch, next.list.version.epoch)
   // A damaged backup loses writes also after a graceful stop.
   const replaced = lossEpoch === next.list.version.epoch ? { ...old, end: undefined } : old

@@ -1,27 +1,29 @@
 /**
  * What a member without a leader does with the store. It follows the record to a new ensemble. If it has the best copy
  * and the other voters have ended, it recovers, as it would with an operator's token. If no member has a copy, it ends
- * the ensemble, so that its next process restores the backup.
+ * the ensemble, so that its next process restores the backup. So it does if the backup is newer than its copy, which
+ * is known for certain only when the former leader is shut out (shut-out.ts).
  */
 
 import { type JoinResponse, type MemberState, reasonOf, refused } from '../../host/contracts/join-messages.js'
 import { spacingMs } from '../../host/links/dial-targets.js'
-import { reasonIn } from '../../model/errors.js'
+import { hasCode, reasonIn } from '../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import { recoveriesOf, succeeds, zxidIn } from '../../model/members/lineage.js'
+import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { RECOVERY_QUERY_MS, STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.js'
-import { formatZxid, sameZxid } from '../../model/zxid.js'
+import { formatZxid, isAfter } from '../../model/zxid.js'
 import { defined } from '../../platform/option-checks.js'
 import { within } from '../../platform/waits.js'
-import { entryOf } from '../join/entries.js'
 import type { Assessment } from '../join/recovery/assessment.js'
 import type { Recovery } from '../join/recovery/recovery.js'
 import { waitLog } from '../join/wait-log.js'
 import { EndedVoters, type Wait } from './ended-voters.js'
 import type { Found } from './fleet-store.js'
+import { withKept } from './losses.js'
 import { type FleetRecord, relationOf, whatIsLost } from './record.js'
 import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
+import { shutOutFormerLeader } from './shut-out.js'
 import { mayRecover } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { endedRecord, hasNoCopy, recoveredRecord, type SurvivorStep, survivorStep } from './survivor-rules.js'
@@ -48,15 +50,29 @@ export class Survivor extends StoreTask {
 
   /** Acts on a record that has replaced or ended this member's ensemble. */
   follow({ list }: FleetRecord): Promise<unknown> | undefined {
-    const { host, self } = this.context
     const { succession } = this.#recovery
-    if (!succeeds(list, succession.list)) return void host.failAsLeftOut('ENSEMBLE_MISMATCH', WENT_ON)
-    const isFirstVoter = entryOf(list, self)?.role === 'participant' && this.#hasKept(list)
-    return isFirstVoter ? this.#recovery.found(list) : succession.supersede(list)
+    if (!succeeds(list, succession.list)) return void this.context.host.failAsLeftOut('ENSEMBLE_MISMATCH', WENT_ON)
+    return succession.supersede(list)
   }
 
-  #hasKept(list: DynamicConfig): boolean {
-    return sameZxid(zxidIn(recoveriesOf(list)[0]!), this.context.host.core.status.logged)
+  /** Begins the ensemble of this record if this member is its voter, and follows it otherwise. */
+  async #beginOrFollow(record: FleetRecord, signal: AbortSignal): Promise<unknown> {
+    const { store, self, host } = this.context
+    const { list } = record
+    const { succession } = this.#recovery
+    if (!succeeds(list, succession.list) || !succession.isFirstVoterOf(list)) return this.follow(record)
+    if (record.end !== undefined) return this.#giveWay(BACKUP_IS_NEWER)
+    const backup = await shutOutFormerLeader(store.backups, list, signal).catch(error => {
+      // The first upload replaces a damaged index.
+      if (!hasCode(error, 'STORE_DAMAGED')) throw error
+    })
+    if (!succession.isFirstVoterOf(list)) return this.follow(record)
+    if (backup === undefined || !isAfter(backup.zxid, host.core.status.logged)) return this.#recovery.found(list)
+    const found = await store.read(signal)
+    if (bootstrapIdOf(found.record?.list) !== bootstrapIdOf(list)) return undefined
+    const holders = new Set([self, ...list.members].flatMap(({ incarnation }) => incarnation ?? []))
+    const ended = withKept(endedRecord(found.record!, holders), backup.zxid)
+    return (await store.write(found, ended, signal)) && this.#giveWay(BACKUP_IS_NEWER)
   }
 
   protected override get trigger(): string {
@@ -96,7 +112,7 @@ export class Survivor extends StoreTask {
     const found = await store.read(signal)
     const { record } = found
     const relation = record && relationOf(record.list, this.#recovery.succession.list)
-    if (relation === 'successor') await this.follow(record!)
+    if (relation === 'successor') await this.#beginOrFollow(record!, signal)
     return relation === 'own' && mayRecover(this.context.store.doubt, record!)
       ? this.#consider(found, record!, signal)
       : undefined
@@ -104,25 +120,58 @@ export class Survivor extends StoreTask {
 
   /** A token stands in for the proofs, so a newer backup wins here too (A20). The next round then gives way to it. */
   async #preferBackup(others: readonly MemberState[], token: string): Promise<JoinResponse | undefined> {
-    const { host, options, store, signal } = this.context
+    const { options, store, signal } = this.context
     if (this.#namedBy(token, others) === undefined) return undefined
     const [found, backup] = await within(options.clock, RECOVERY_QUERY_MS, signal, limit =>
       Promise.all([store.read(limit), store.intactBackup(limit)]),
     ).catch(error => {
-      // A token is also the way out when the store is lost with the voters.
-      host.logger.warn('the store does not answer, so the recovery ignores its backup, which may be newer', { error })
+      this.#ignoreStore(error)
       return []
     })
     const [record, assessment] = [found?.record, this.#namedBy(token, others)]
     if (record === undefined || assessment === undefined || !mayRecover(this.context.store.doubt, record))
       return undefined
-    if (relationOf(record.list, this.#recovery.succession.list) !== 'own') return undefined
+    const relation = relationOf(record.list, this.#recovery.succession.list)
+    if (relation === 'successor' && this.#recovery.succession.isFirstVoterOf(record.list)) return this.#begin(record)
+    if (relation !== 'own') return undefined
     const step = survivorStep({ record, backup: backup?.zxid, own: this.#recovery.report, others, assessment })
-    if (step.kind !== 'end') return step.kind === 'give-way' ? { kind: 'recovered' } : undefined
+    if (step.kind === 'give-way') return { kind: 'recovered' }
+    if (assessment.survivors[0]!.copy.incarnation !== this.context.self.incarnation) return undefined
+    if (step.kind !== 'end') return this.#recoverByToken(found!, record, assessment)
     const ended = endedRecord(record, step.survivors, this.#recovery.listOf(assessment, record.epoch).version.epoch)
     const why = await store.write(found!, ended, signal).then(done => (done ? undefined : 'it has changed'), reasonIn)
     if (why === undefined) return { kind: 'recovered' }
     return refused(reasonOf(`the backup is newer than this copy, and the record was not written: ${why}. Try again`))
+  }
+
+  /** Undefined if the store fails. The member then recovers without it. */
+  async #recoverByToken(found: Found, record: FleetRecord, assessment: Assessment): Promise<JoinResponse | undefined> {
+    const { options, store, self, signal } = this.context
+    const list = this.#withProcesses(this.#recovery.listOf(assessment, record.epoch), record)
+    const written = await within(options.clock, RECOVERY_QUERY_MS, signal, limit =>
+      store.write(found, recoveredRecord(record, list, self.incarnation), limit),
+    ).catch(error => this.#ignoreStore(error))
+    if (written === undefined) return refused('the record in the store has just changed, so a voter may run. Try again')
+    if (written === 'ignored') return undefined
+    this.#recovery.warnOfLoss(assessment)
+    return this.#begin(written)
+  }
+
+  async #begin(record: FleetRecord): Promise<JoinResponse> {
+    const { options, signal } = this.context
+    const begun = await within(options.clock, RECOVERY_QUERY_MS, signal, limit =>
+      this.#beginOrFollow(record, limit),
+    ).catch(error => this.#ignoreStore(error))
+    if (begun === 'ignored' && this.#recovery.succession.isFirstVoterOf(record.list))
+      await this.#recovery.found(record.list)
+    return { kind: 'recovered' }
+  }
+
+  /** A token is also the way out when the store is lost with the voters. */
+  #ignoreStore(error: unknown): 'ignored' {
+    const message = 'the store does not answer, so the recovery ignores its backup, which may be newer'
+    this.context.host.logger.warn(message, { error })
+    return 'ignored'
   }
 
   #namedBy(token: string, others: readonly MemberState[]): Assessment | undefined {
@@ -171,7 +220,7 @@ export class Survivor extends StoreTask {
     if (written === undefined) return false
     const fields = { kept: formatZxid(assessment.survivors[0]!.copy.zxid), without: assessment.loss.missing.join() }
     host.logger.warn(`the other voters have ended; recovering from this copy. ${whatIsLost(record)}`, fields)
-    await this.follow(written)
+    await this.#beginOrFollow(written, signal)
     return true
   }
 

@@ -31,6 +31,14 @@ export class Succession {
     return links.known.committed ?? core.status.list
   }
 
+  /** Whether `list` begins an ensemble from this member's copy, as that is now. */
+  isFirstVoterOf(list: DynamicConfig): boolean {
+    const { host, self } = this.#context
+    const [recoveryId] = recoveriesOf(list)
+    const isKept = recoveryId !== undefined && sameZxid(zxidIn(recoveryId), host.core.status.logged)
+    return isKept && entryOf(list, self)?.role === 'participant'
+  }
+
   /** Acts on the members that a query has found: follows a successor, and tells the ensembles that are replaced. */
   async review(members: readonly Found<MemberState>[]): Promise<void> {
     const { store } = this.#context.host
@@ -53,6 +61,7 @@ export class Succession {
     if (signal.aborted) return refused('it is stopping')
     if (bootstrapIdOf(list) === bootstrapIdOf(this.list)) return { kind: 'recovered' }
     if (!succeeds(list, this.list)) return refused('it belongs to another ensemble of the same name')
+    if (host.store !== undefined && this.isFirstVoterOf(list)) return refused('it has yet to read the backup')
     const { role, logged, applied, repairing } = host.core.status
     const unused = isUnused(host.core.replica) && !repairing
     // Only the leader's log has every write, and only its tree shows whether an entry is one.

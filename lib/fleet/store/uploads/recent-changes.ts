@@ -27,8 +27,7 @@ export class RecentChanges {
     this.#paths = new ChangedPaths(core.replica, changed)
     const paths = restored?.paths.splice(0)
     // The first member list changes only system znodes, which are among these paths.
-    if (paths?.length && !isAfter(core.replica.zxid, restored!.version))
-      this.#paths.restoredFrom(restored!.from.zxid, paths)
+    if (paths?.length && !isAfter(core.replica.zxid, restored!.version)) this.#paths.restoredFrom(restored!.from, paths)
   }
 
   /** A snapshot replaces them. */
