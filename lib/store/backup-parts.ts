@@ -58,6 +58,11 @@ export async function* beforeAppendix(chunks: Chunks, appendix: Uint8Array[] = [
   }
 }
 
+/** The chunks of a layer, as a download has them. */
+export async function* withAppendix(bytes: Uint8Array, appendix: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield* [bytes, APPENDIX, appendix]
+}
+
 /** @param appendix is read after the last of `chunks` */
 export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerator<Buffer> {
   for await (const block of cut(chunks, BLOCK_BYTES)) {

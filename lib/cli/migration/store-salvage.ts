@@ -4,15 +4,21 @@ import { mergeLayers } from '../../fleet/store/uploads/backup-layers.js'
 import { beginsAsBackup } from '../../host/backup/backup-header.js'
 import { readBackup } from '../../host/backup/read-backup.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { compareZxid, formatZxid, isAfter, later, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { partName } from '../../store/backup-index.js'
 import { beforeAppendix, concatenated, fromParts } from '../../store/backup-parts.js'
 import type { EncryptedStore } from '../../store/encrypted-store.js'
+import { type FoundFrames, findFrames, withoutGap } from '../../store/journal/frames.js'
+import { layerOfFrame } from '../../store/journal/stored-journal.js'
 import type { Call } from '../command.js'
 import { readLines } from '../input.js'
 
 type Layers = AsyncIterable<Uint8Array>[]
 
-/** The newest intact base, and the later changes that fit it. Rejects with NO_NODE if the listing has no such base. */
+/**
+ * The newest intact base, and the later changes and frames that fit it.
+ * Rejects with NO_NODE if the listing has no such base.
+ */
 export async function salvageLayers(
   call: Omit<Call, 'flags'>,
   objects: EncryptedStore,
@@ -20,6 +26,14 @@ export async function salvageLayers(
 ): Promise<Layers> {
   const names = (await readLines(call, listing)).join(' ').matchAll(/backup-(\d+)-0\b/g)
   const ids = new Set([...names].map(([, id]) => Number(id)))
+  const journals: FoundFrames[] = []
+  for (const id of ids) {
+    const { bytes, key } = (await objects.readInPlace(partName(id, 0), call.signal)) ?? {}
+    const found = key && findFrames(bytes!, key, ZERO)
+    if (!found?.frames.length) continue
+    journals.push(found)
+    ids.delete(id)
+  }
   const changes: Layers = []
   for (const id of [...ids].sort((one, other) => other - one)) {
     const bytes = await concatenated(beforeAppendix(fromParts(partsOf(objects, id, call.signal)))).catch(error => {
@@ -34,7 +48,7 @@ export async function salvageLayers(
     }
     if (beginsAsBackup(bytes)) {
       const layers = await withFitting(layer, changes)
-      if (layers !== undefined) return layers
+      if (layers !== undefined) return withFrames(call, layers, journals)
     } else changes.unshift(layer)
   }
   throw new ZooKeeperError('NO_NODE', 'the listing names no intact base in this store. Its names are like backup-ID-0')
@@ -55,17 +69,39 @@ async function withFitting(base: Layers[number], changes: Layers): Promise<Layer
   if (last === undefined) return undefined
   for (const layer of changes) {
     const next = await zxidOf([...layers, layer])
-    if (next === undefined || next <= last) continue
+    if (next === undefined || !isAfter(next, last)) continue
     layers.push(layer)
     last = next
   }
   return layers
 }
 
+/** The lost index had the small changes, which may fill a gap. The frames after a gap may still rewrite them all. */
+async function withFrames(
+  call: Omit<Call, 'flags'>,
+  layers: Layers,
+  journals: readonly FoundFrames[],
+): Promise<Layers> {
+  if (journals.length === 0) return layers
+  const from = (await zxidOf(layers))!
+  const frames = journals.flatMap(each => each.frames).filter(({ zxid }) => isAfter(zxid, from))
+  frames.sort((one, other) => compareZxid(one.zxid, other.zxid))
+  const reached = [from, ...journals.map(each => each.reached), ...frames.map(each => each.zxid)].reduce(later)
+  for (const chosen of [frames, withoutGap(frames, from), []]) {
+    const all = [...layers, ...chosen.map(layerOfFrame)]
+    const zxid = await zxidOf(all)
+    if (zxid === undefined) continue
+    if (isAfter(reached, zxid))
+      call.out.warn(`the writes after ${formatZxid(zxid)} are lost. The store had them up to ${formatZxid(reached)}`)
+    return all
+  }
+  return layers
+}
+
 /** Undefined unless they add up to a tree with the right digest. */
-async function zxidOf(layers: Layers): Promise<bigint | undefined> {
+async function zxidOf(layers: Layers): Promise<Zxid | undefined> {
   try {
-    return (await readBackup(mergeLayers(layers), undefined)).zxid
+    return zxidFromBigint((await readBackup(mergeLayers(layers), undefined)).zxid)
   } catch (error) {
     if (!(error instanceof ZooKeeperError) || hasCode(error, 'DATA_TOO_NEW')) throw error
     return undefined

@@ -4,7 +4,7 @@
  */
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
+import type { LatestBackup, StoredBackups } from '../../store/stored-backups.js'
 
 /**
  * Resolves with the latest backup, which has every write that the former leaders have confirmed or will confirm.
@@ -15,7 +15,7 @@ export async function shutOutFormerLeader(
   backups: StoredBackups,
   list: DynamicConfig,
   signal: AbortSignal,
-): Promise<LayeredBackup | undefined> {
+): Promise<LatestBackup | undefined> {
   await backups.takeOver({ zxid: list.version, bootstrapId: bootstrapIdOf(list)! }, signal)
   return backups.latest(signal)
 }

@@ -31,7 +31,7 @@ describe('backups with changes and copies', () => {
   const add = async (after: number, counter: number) => backups.addChanges(await changes(after, counter), signal)
   const inline = async (after: number, counter: number) => backups.addInline(await changes(after, counter), signal)
   const layers = async (which: BackupChoice = 'latest') =>
-    Promise.all((await backups.download(which, signal)).map(async layer => (await buffer(layer))[0]))
+    Promise.all((await backups.download(which, signal)).flat().map(async layer => (await buffer(layer))[0]))
   const kinds = async () => (await backups.list(signal)).map(({ kind }) => kind)
   beforeEach(() => {
     shared = new MemoryStore({ maxBytes: 16_384 })

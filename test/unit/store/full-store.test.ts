@@ -67,8 +67,8 @@ describe('backups in a store that is full or busy', () => {
     return inTime(backups.addChanges({ ...origin(counter), after: zxid(1, after), compressed }, signal))
   }
   const kept = async () => (await backups.list(signal)).map(each => `${each.kind} ${each.zxid.counter}`).join(', ')
-  const counters = (layers: AsyncIterable<Uint8Array>[]) =>
-    Promise.all(layers.map(async each => (await buffer(each))[0]))
+  const counters = (layers: Awaited<ReturnType<StoredBackups['download']>>) =>
+    Promise.all(layers.flat().map(async each => (await buffer(each))[0]))
   const isCreate = (method: string, name: string) => method === 'write' && !shared.names().includes(name)
   function limit(objects: number): void {
     refuses = (method, name) => isCreate(method, name) && shared.names().length >= objects

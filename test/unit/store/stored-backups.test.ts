@@ -23,7 +23,8 @@ describe('StoredBackups', () => {
   const open = (store = raw, secrets = [OLD]) => new StoredBackups(encrypted(store, secrets), clock)
   const upload = (counter: number, bytes: Buffer, by = backups) =>
     by.upload({ zxid: zxid(1, counter), bootstrapId: 'first' }, chunksOf(bytes), signal)
-  const download = async (which: 'latest' | 'former', by = backups) => buffer((await by.download(which, signal))[0]!)
+  const download = async (which: 'latest' | 'former', by = backups) =>
+    buffer((await by.download(which, signal)).flat()[0]!)
   const parts = () => shared.names().filter(name => name !== 'backup')
   const begin = () => {
     shared = new MemoryStore({ maxBytes: MAX_BYTES })

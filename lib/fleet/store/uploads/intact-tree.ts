@@ -3,7 +3,7 @@ import { readBackup } from '../../../host/backup/read-backup.js'
 import { RestoredZnodes } from '../../../host/backup/restored-tree.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { type Zxid, zxidFromBigint } from '../../../model/zxid.js'
-import type { StoredBackups } from '../../../store/stored-backups.js'
+import type { LayerBytes, StoredBackups } from '../../../store/stored-backups.js'
 import { mergeLayers } from './backup-layers.js'
 import { StoredHistory } from './stored-history.js'
 
@@ -41,7 +41,7 @@ export async function intactTree(backups: StoredBackups, signal: AbortSignal): P
   throw new ZooKeeperError('STORE_DAMAGED', `${reasonIn(damage)}. ${NONE_INTACT}`, { cause: damage })
 }
 
-async function* newestFirst(backups: StoredBackups, signal: AbortSignal): AsyncGenerator<AsyncIterable<Uint8Array>[]> {
+async function* newestFirst(backups: StoredBackups, signal: AbortSignal): AsyncGenerator<LayerBytes[]> {
   yield await backups.download('latest', signal)
   yield* await backups.downloadOlder(signal)
 }

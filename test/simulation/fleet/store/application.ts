@@ -154,7 +154,7 @@ export class Application {
     const wouldPass = () => process.alive && !isLost && session!.heldUntil > process.clock.now()
     const holds = () => (isAwake() ? !lease.signal.aborted : wouldPass())
     const before = this.grants.get(path)
-    if (!holds()) return lease
+    if (!holds() || this.#fleet.writes.hasFalseReport) return lease
     if (before?.holds()) verdict.report('A8', `${before.holder} and ${holder} both hold ${path}`)
     if (before !== undefined && lease.fence <= before.lease.fence)
       verdict.report('A8', `${holder} has the fence ${lease.fence} of ${path}, after ${before.lease.fence}`)

@@ -29,6 +29,8 @@ export class KeptWrites implements PeerObserver {
   mayLoseFrom = Number.POSITIVE_INFINITY
   /** The row that a lost write breaks. */
   row = 'A1'
+  /** The platform has reported the end of a voter that runs. Two leaders may then serve, and only A20 holds. */
+  hasFalseReport = false
   readonly #durable: string[] = []
   /** The znodes with which the last ensemble has begun. */
   #inherited = new Set<string>()
@@ -44,6 +46,11 @@ export class KeptWrites implements PeerObserver {
   constructor(time: Timeline, verdict: Verdict) {
     this.#time = time
     this.#verdict = verdict
+  }
+
+  /** The number of writes that the store has confirmed. */
+  get confirmed(): number {
+    return this.#durable.length
   }
 
   /** The answer of a replaced ensemble may arrive late. Its write is lost with the crash. */
@@ -77,7 +84,7 @@ export class KeptWrites implements PeerObserver {
         this.#checkLeader(machine, core, ensemble)
       if (isAfter(applied, this.#applied.get(ensemble) ?? ZERO)) {
         this.#applied.set(ensemble, applied)
-        if (ensemble !== this.ensembles.at(-1))
+        if (ensemble !== this.ensembles.at(-1) && !this.hasFalseReport)
           this.#verdict.report('A1', `machine ${machine} commits ${formatZxid(applied)} in a replaced ensemble`)
       }
     }

@@ -8,6 +8,8 @@ import type { MakeWorkload } from './workloads.js'
 export interface Setting extends PlatformSetting {
   readonly proof: Proof
   readonly hasDisks: boolean
+  /** The store takes writes in place, as a directory does. */
+  readonly hasJournal?: boolean
   /** False gives the instances `VIVARIUM_DURABLE=0`. @default true */
   readonly durable?: boolean
   /** The instances choose their addresses, and notice if one is gone. */

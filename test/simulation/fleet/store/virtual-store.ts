@@ -3,7 +3,7 @@
  * A call travels to the store, takes effect there, and its answer travels back. Either way may take any time.
  */
 import type { OwnLock } from '../../../../lib/store/process-locks.js'
-import type { ProcessState, Store, StoredObject } from '../../../../lib/store/store.js'
+import type { InPlaceWrites, ProcessState, Store, StoredObject } from '../../../../lib/store/store.js'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
@@ -41,6 +41,8 @@ export const isRecordWrite = ({ kind, name }: Call) => kind === 'write' && name 
 
 export const REPORTED_AFTER_MS = 1000
 const MISSING_AFTER_MS = 6000
+/** A crash keeps or loses each piece of this size. It is smaller than a sector, so that it tears heads too. */
+const TORN_BYTES = 16
 
 export const storeFaults = {
   down: () => ({ effectMs: NEVER, answerMs: NEVER }),
@@ -76,10 +78,21 @@ interface Registered {
   readonly process: VirtualProcess
   endedAt?: number
   isDeleted?: boolean
+  isReported?: boolean
+}
+
+interface StoreOptions {
+  readonly proof: Proof
+  readonly storeMs: number
+  readonly hasJournal?: boolean
 }
 
 export class VirtualStore {
   maxBytes = 1024 * 1024
+  /** What it says of its room. */
+  freeBytes = Number.POSITIVE_INFINITY
+  framesInFlight = 0
+  tornFrames = 0
   readonly objects = new Map<string, StoredObject>()
   /** The first that changes a call decides. */
   readonly faults = new Set<StoreFault>()
@@ -92,16 +105,12 @@ export class VirtualStore {
   namesNodes = true
   readonly #time: Timeline
   readonly #random: SeededRandom
-  readonly #options: { readonly proof: Proof; readonly storeMs: number }
+  readonly #options: StoreOptions
   readonly #note: (text: string) => void
   readonly #processes: Registered[] = []
+  #forgotten = 0
 
-  constructor(
-    time: Timeline,
-    random: SeededRandom,
-    options: { readonly proof: Proof; readonly storeMs: number },
-    note: (text: string) => void,
-  ) {
+  constructor(time: Timeline, random: SeededRandom, options: StoreOptions, note: (text: string) => void) {
     this.#time = time
     this.#random = random
     this.#options = options
@@ -127,7 +136,43 @@ export class VirtualStore {
       delete: name => call('delete', name, () => void this.objects.delete(name)),
       hasObject: name => call('read', name, () => this.objects.has(name)),
       processes: this.#options.proof === 'none' ? undefined : processes,
+      ...(this.#options.hasJournal && { inPlace: this.#inPlace(machine) }),
     }
+  }
+
+  /** A write whose process has ended before its effect is torn. */
+  #inPlace(machine: VirtualPeer): InPlaceWrites {
+    const read = <T>(name: string, effect: () => T) => this.#call({ machine, kind: 'read', name }, effect)
+    const write = (name: string, data: Uint8Array, at: number) => {
+      const { process } = machine
+      this.framesInFlight += 1
+      return this.#call({ machine, kind: 'write', name }, () => {
+        this.framesInFlight -= 1
+        const object = this.objects.get(name)
+        if (object === undefined) return
+        const bytes = new Uint8Array(object.data)
+        for (let from = 0; from < data.length; from += TORN_BYTES)
+          if (process!.alive || this.#random.withProbability(0.7))
+            bytes.set(data.subarray(from, from + TORN_BYTES), at + from)
+        if (!process!.alive) this.tornFrames += 1
+        this.objects.set(name, { ...object, data: bytes })
+      })
+    }
+    return {
+      open: name =>
+        read(name, () => ({
+          write: (data, at) => write(name, data, at),
+          exists: () => read(name, () => this.objects.has(name)),
+          close: async () => {},
+        })),
+      hasVersion: (name, version) => read(name, () => this.objects.get(name)?.version === version),
+      freeBytes: () => read('', () => this.freeBytes),
+    }
+  }
+
+  /** They take no effect, as after a power cut. */
+  forgetCallsInFlight(): void {
+    this.#forgotten += 1
   }
 
   /** For a process without a peer. */
@@ -158,6 +203,11 @@ export class VirtualStore {
     for (const each of this.#processes) if (each.machine === machine) each.isDeleted = true
   }
 
+  /** The platform says that the process of this machine has ended, whether it runs or not. */
+  reportEnd(machine: VirtualPeer): void {
+    for (const each of this.#processes) if (each.machine === machine) each.isReported = true
+  }
+
   /** Changes one bit of the object. */
   damage(name: string): void {
     const { data, version } = this.objects.get(name)!
@@ -172,7 +222,8 @@ export class VirtualStore {
     return version
   }
 
-  #stateOf({ process, endedAt, isDeleted }: Registered): ProcessState {
+  #stateOf({ process, endedAt, isDeleted, isReported }: Registered): ProcessState {
+    if (isReported) return 'ended'
     if (isDeleted) return 'missing'
     if (this.#options.proof === 'locks') return process.alive && endedAt === undefined ? 'running' : 'ended'
     if (endedAt === undefined) return 'running'
@@ -192,7 +243,11 @@ export class VirtualStore {
       const { effectMs, answerMs, fails, error } = fate ?? usual
       let result: T
       const answer = () => (fails ? reject(error ?? new Error('the store refuses')) : resolve(result))
-      if (effectMs !== NEVER) this.#time.after(effectMs, () => (result = effect()))
+      const forgotten = this.#forgotten
+      const takeEffect = (): void => {
+        if (forgotten === this.#forgotten) result = effect()
+      }
+      if (effectMs !== NEVER) this.#time.after(effectMs, takeEffect)
       if (answerMs !== NEVER) this.#time.after(answerMs, () => process.enter(answer))
     })
   }

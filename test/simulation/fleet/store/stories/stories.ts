@@ -3,6 +3,8 @@ import { backups } from './backups.js'
 import { crashes } from './crashes.js'
 import { endedProcesses } from './ended-processes.js'
 import { failingStore } from './failing-store.js'
+import { falseReports } from './false-reports.js'
+import { journal } from './journal.js'
 import { proofs } from './proofs.js'
 import { startsAndStops } from './starts-and-stops.js'
 import { twoVoters } from './two-voters.js'
@@ -19,6 +21,8 @@ export const stories = [
   ...uploads,
   ...znodeHistory,
   ...endedProcesses,
+  ...falseReports,
+  ...journal,
 ]
 
 /** Variants of other stories, and those with many members or minutes. They run in the lane `long`. */

@@ -1,0 +1,131 @@
+/**
+ * The journal of a store in a directory. It is an upload of one part, which its leader then overwrites in place.
+ * - Its frames follow the latest backup, and count as layers of it.
+ * - The index loses a journal only when the latest backup has all its frames, and never to an earlier leader.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { isAfter, later, type Zxid } from '../../model/zxid.js'
+import type { Clock } from '../../platform/clock.js'
+import { type BackupOrigin, dueIn, type Index, lastZxidOf, partName, type Upload } from '../backup-index.js'
+import type { BackupObjects } from '../backup-objects.js'
+import { withAppendix } from '../backup-parts.js'
+import type { EncryptedStore } from '../encrypted-store.js'
+import { ReplacedError } from '../part-reader.js'
+import { type Frame, findFrames, withoutGap } from './frames.js'
+import { JournalWriter } from './journal-writer.js'
+
+const JOURNAL_BYTES_MAX = 2 * 1024 * 1024
+/** To a reader without the index, such bytes are an upload that has just begun. */
+const UNUSED = 0xfe
+const READS_MAX = 16
+/** A gap is damage once so many reads have found one under the same index. */
+const READS_OF_DAMAGE = 3
+
+/** What a journal adds to the latest backup. */
+export interface JournalTail {
+  /** Those that follow the backup without a gap. */
+  readonly frames: readonly Frame[]
+  /** Of the last write that the journal is known to have had. */
+  readonly zxid: Zxid
+  /** Writes after `frames` are lost. */
+  readonly isDamaged: boolean
+}
+
+/** A leader. It may replace a journal once the latest backup has `zxid`. */
+export interface JournalOwner extends BackupOrigin {
+  readonly epoch: number
+}
+
+/** Each method rejects as `EncryptedStore` does. */
+export class StoredJournal {
+  readonly bytes: number
+  readonly #store: EncryptedStore
+  readonly #objects: BackupObjects
+  readonly #clock: Pick<Clock, 'wall'>
+
+  constructor(store: EncryptedStore, objects: BackupObjects, clock: Pick<Clock, 'wall'>) {
+    this.#store = store
+    this.#objects = objects
+    this.#clock = clock
+    this.bytes = Math.min(JOURNAL_BYTES_MAX, store.maxBytes)
+  }
+
+  /** Of the journal in the last index. */
+  get id(): number | undefined {
+    return this.#objects.last?.journal?.id
+  }
+
+  /** Whether the index names this journal now, beside this backup or a later one of its ensemble. */
+  async isNamed(id: number, backup: BackupOrigin, signal: AbortSignal): Promise<boolean> {
+    const index = await this.#objects.current(signal)
+    return index?.journal?.id === id && hasAtLeast(index, backup)
+  }
+
+  /** Replaces any journal by an empty one. Resolves with undefined if this leader may not. */
+  async open(owner: JournalOwner, signal: AbortSignal): Promise<JournalWriter | undefined> {
+    const { bytes } = this
+    const isObsolete = (index: Index) => !mayReplace(index, owner)
+    const add = (index: Index, { id }: Upload) =>
+      isObsolete(index) ? undefined : { ...index, journal: { id, bytes, epoch: owner.epoch } }
+    const content = { zxid: owner.zxid, time: this.#clock.wall(), compressed: [Buffer.alloc(bytes, UNUSED)] }
+    const index = await this.#objects.upload({ ...content, purpose: 'copy', isObsolete, add }, signal)
+    if (index?.journal === undefined) return undefined
+    const { journal } = index
+    void this.#objects.garbage.sweep(dueIn(index), signal)
+    const name = partName(journal.id, 0)
+    const key = (await this.#store.readInPlace(name, signal))?.key
+    return key && new JournalWriter(await this.#store.openInPlace(name, signal), key, journal)
+  }
+
+  /** It does nothing if this leader may not. */
+  async drop(owner: JournalOwner, signal: AbortSignal): Promise<void> {
+    const drop = (index: Index) => (mayReplace(index, owner) ? { ...index, journal: undefined } : undefined)
+    const index = await this.#objects.update(drop, signal)
+    if (index !== undefined) await this.#objects.garbage.sweepBriefly(dueIn(index), signal)
+  }
+
+  /** Reads the index and its journal. They have every write that was confirmed before this call. */
+  async read(signal: AbortSignal): Promise<{ index: Index | undefined; tail?: JournalTail }> {
+    let read = await this.#objects.read(signal)
+    for (let [reads, gaps] = [0, 0]; reads < READS_MAX; reads++) {
+      const index = read?.index
+      if (index?.journal === undefined || index.latest === undefined) return { index }
+      const tail = await this.#tailOf(index.journal, lastZxidOf(index.latest), signal)
+      if (!tail.isDamaged) return tail.frames.length > 0 ? { index, tail } : { index }
+      // A leader that runs may have overwritten frames that a later index has, or have written two during the read.
+      const { version } = read!
+      read = await this.#objects.read(signal)
+      gaps = read?.version === version ? gaps + 1 : 0
+      if (gaps === READS_OF_DAMAGE) return { index, tail }
+    }
+    throw new ReplacedError()
+  }
+
+  async #tailOf({ id, bytes }: NonNullable<Index['journal']>, from: Zxid, signal: AbortSignal): Promise<JournalTail> {
+    const part = await this.#store.readInPlace(partName(id, 0), signal)
+    if (part?.key === undefined) return { frames: [], zxid: from, isDamaged: true }
+    const found = findFrames(part.bytes, part.key, from)
+    const frames = withoutGap(found.frames, from)
+    const zxid = [found.reached, found.frames.at(-1)?.zxid ?? from].reduce(later)
+    return { frames, zxid, isDamaged: part.bytes.length < bytes || isAfter(zxid, frames.at(-1)?.zxid ?? from) }
+  }
+}
+
+export function layerOfFrame({ records, appendix }: Frame): AsyncIterable<Uint8Array> {
+  return { [Symbol.asyncIterator]: () => withAppendix(records, appendix) }
+}
+
+export function damagedJournal(): ZooKeeperError {
+  return new ZooKeeperError(
+    'STORE_DAMAGED',
+    'the journal in the store, which has the last writes, is missing or damaged',
+  )
+}
+
+function mayReplace(index: Index, owner: JournalOwner): boolean {
+  return hasAtLeast(index, owner) && (index.journal?.epoch ?? 0) <= owner.epoch
+}
+
+function hasAtLeast({ latest }: Index, { bootstrapId, zxid }: BackupOrigin): boolean {
+  return latest?.bootstrapId === bootstrapId && !isAfter(zxid, lastZxidOf(latest))
+}

@@ -1,0 +1,74 @@
+/**
+ * The platform reports the end of voters that run, as after a forced deletion of their pods. Two leaders then serve for
+ * a moment. kept-writes.ts checks that the successor has every write that the former leader has confirmed.
+ */
+import type { Instance } from '../instance.js'
+import type { Story } from '../store-run.js'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
+import { isRecordWrite, type StoreFault } from '../virtual-store.js'
+import { keepWriting } from './journal.js'
+
+const slowly: StoreFault = () => ({ effectMs: 40, answerMs: 80 })
+
+function reportFalsely(fleet: StoredFleet, instances: readonly Instance[]): void {
+  fleet.writes.hasFalseReport = true
+  for (const { machine } of instances) fleet.store.reportEnd(machine)
+}
+
+/** The former leader is quiet until the successor has read the backup, and is about to write the record. */
+function writeFromTheRecordOn(fleet: StoredFleet, successor: Instance, former: Instance): void {
+  let hasBegun = false
+  fleet.failStore(call => {
+    if (hasBegun || !isRecordWrite(call)) return undefined
+    hasBegun = true
+    keepWriting(fleet, [former])
+    return { effectMs: 100, answerMs: 140 }
+  }, successor)
+  fleet.failStore(slowly, successor)
+}
+
+async function replace(fleet: StoredFleet, former: readonly Instance[]): Promise<void> {
+  const before = fleet.writes.confirmed
+  await fleet.until('A20', () => fleet.writes.ensembles.length < 2 && 'no successor serves')
+  fleet.check('A20', fleet.writes.confirmed < before + 3 && 'the former leader has confirmed too few writes')
+  await fleet.pass(3000)
+  for (const each of former) each.kill()
+  fleet.heal()
+  fleet.application.isIdle = false
+  await fleet.takeWrites('A20', fleet.wanted)
+}
+
+async function cutOffSurvivor(fleet: StoredFleet): Promise<[survivor: Instance, former: Instance[]]> {
+  await fleet.begin(3)
+  fleet.application.isIdle = true
+  await fleet.pass(2 * BACKUP_MS)
+  const [survivor, other] = fleet.followers
+  const former = [fleet.leader, other!]
+  writeFromTheRecordOn(fleet, survivor!, fleet.leader)
+  fleet.cutOff(survivor!)
+  return [survivor!, former]
+}
+
+const inBothStores = (name: string, play: Story['play']) =>
+  [false, true].map<Story>(hasJournal => ({
+    name: `A20: after a false report, ${name}${hasJournal ? ', with a journal' : ''}`,
+    setting: { hasJournal, storeMs: 4 },
+    play,
+  }))
+
+export const falseReports: Story[] = [
+  ...inBothStores('a restore has every confirmed write', async fleet => {
+    const [former] = await fleet.begin(1)
+    const successor = fleet.prepare()
+    fleet.cutOff(former!)
+    writeFromTheRecordOn(fleet, successor, former!)
+    reportFalsely(fleet, [former!])
+    successor.start()
+    await replace(fleet, [former!])
+  }),
+  ...inBothStores('a survivor gives way to every confirmed write', async fleet => {
+    const [, former] = await cutOffSurvivor(fleet)
+    reportFalsely(fleet, former)
+    await replace(fleet, former)
+  }),
+]
