@@ -2,7 +2,7 @@
  * What a member without a leader does with the store. It follows the record to a new ensemble. If it has the best copy
  * and the other voters have ended, it recovers, as it would with an operator's token. If no member has a copy, it ends
  * the ensemble, so that its next process restores the backup. So it does if the backup is newer than its copy, which
- * is known for certain only when the former leader is shut out (shut-out.ts).
+ * is known for certain only when the former leader is shut out (uploads/shut-out.ts).
  */
 
 import { type JoinResponse, type MemberState, reasonOf, refused } from '../../host/contracts/join-messages.js'
@@ -23,10 +23,10 @@ import type { Found } from './fleet-store.js'
 import { withKept } from './losses.js'
 import { type FleetRecord, relationOf, whatIsLost } from './record.js'
 import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
-import { shutOutFormerLeader } from './shut-out.js'
 import { mayRecover } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { endedRecord, hasNoCopy, recoveredRecord, type SurvivorStep, survivorStep } from './survivor-rules.js'
+import { shutOutFormerLeader } from './uploads/shut-out.js'
 
 /** `overtaken`: another write of the record came first. */
 type Outcome = Wait | 'overtaken' | undefined

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { nodeOf } from '../../../../lib/fleet/store/process-node.js'
+import { nodeOf } from '../../../../lib/fleet/store/processes/process-node.js'
 import { processName } from '../../../../lib/fleet/store/record.js'
 import type { ApiServer } from '../../../../lib/store/kubernetes/api-server.js'
 import { PodProcesses } from '../../../../lib/store/kubernetes/pod-processes.js'
