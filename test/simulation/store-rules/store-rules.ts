@@ -5,6 +5,7 @@ import type { Rule } from '../store-model/rules.js'
 import { claimRules } from './claim-rules.js'
 import { confirmationRules } from './confirmation-rules.js'
 import { departureRules } from './departure-rules.js'
+import { failoverRules } from './failover-rules.js'
 import { leaderRules } from './leader-rules.js'
 import { lockRules } from './lock-rules.js'
 import { oneStoreRules } from './one-store-rules.js'
@@ -29,6 +30,7 @@ export const ruleTests: RuleTests = {
   ...departureRules,
   ...optionRules,
   ...lockRules,
+  ...failoverRules,
   ...confirmationRules,
 }
 

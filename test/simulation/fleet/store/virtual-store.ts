@@ -103,6 +103,8 @@ export class VirtualStore {
   readonly lostNodes = new Set<string | undefined>()
   /** File locks report a process, but not its node. */
   namesNodes = true
+  /** Set for a store that can go back in time. */
+  timeline: string | undefined
   readonly #time: Timeline
   readonly #random: SeededRandom
   readonly #options: StoreOptions
@@ -130,7 +132,7 @@ export class VirtualStore {
     }
     return {
       maxBytes: this.maxBytes,
-      read: name => call('read', name, () => this.objects.get(name)),
+      read: name => call('read', name, () => this.#read(name)),
       write: (name, data, expected) =>
         call('write', name, () => this.#write({ machine, kind: 'write', name }, new Uint8Array(data), expected)),
       delete: name => call('delete', name, () => void this.objects.delete(name)),
@@ -212,6 +214,22 @@ export class VirtualStore {
   damage(name: string): void {
     const { data, version } = this.objects.get(name)!
     this.objects.set(name, { data: data.with(-1, data.at(-1)! ^ 1), version: `${version} damaged` })
+  }
+
+  /** Makes a replica that gets no further write. Returns its promotion, after which no earlier version is valid. */
+  replicate(): () => void {
+    const copy = [...this.objects]
+    return () => {
+      this.#note('the store fails over')
+      this.timeline += '+'
+      this.objects.clear()
+      for (const [name, { data, version }] of copy) this.objects.set(name, { data, version: version + this.timeline })
+    }
+  }
+
+  #read(name: string): StoredObject | undefined {
+    const [object, { timeline }] = [this.objects.get(name), this]
+    return object && timeline !== undefined ? { ...object, timeline } : object
   }
 
   #write(call: Call, data: Uint8Array, expected: string | undefined): string | undefined {
