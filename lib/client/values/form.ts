@@ -18,6 +18,8 @@ export interface Codecs {
   readonly copiesObjects: boolean
   /** Fields that the schema is known to read. It saves a trial for each default. */
   readonly inputs: Set<string>
+  /** No update will read the value. So a field whose output cannot be stored keeps its input. @default false */
+  readonly isFinal?: boolean
 }
 const INPUTS_MAX = 1000
 /** A record has any number of names, and each trial reads the whole value. Further ones count as fallbacks. */

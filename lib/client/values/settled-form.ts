@@ -50,6 +50,7 @@ function storeOutput(form: Form, written: Stored, found: readonly Mismatch[], is
       apply(some.slice(0, some.length >> 1))
       return apply(some.slice(some.length >> 1))
     }
+    if (form.codecs.isFinal) return
     const { stored, read } = all[0]!
     if (stored === undefined) {
       if (tagOf(read) === 'Date' && outcome === 'invalid') throw refusal(all[0]!, UNSTORED_DATE)

@@ -42,8 +42,10 @@ export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unkno
   for (const [kind, group] of groupBy(unread, ({ holder }) => kinds.get(holder))) {
     // The schema may pass an object on as it is.
     if ((!isVisible && kind === '') || form.try(group, () => undefined, value) !== 'same') continue
-    if (!isVisible && !checkOf(form, group[0]!, asked.get(group[0]!.holder)!).namesField)
+    if (!isVisible && !checkOf(form, group[0]!, asked.get(group[0]!.holder)!).namesField) {
+      if (form.codecs.isFinal) continue
       throw refusal(group[0]!, UNREAD)
+    }
     form.put(group, () => undefined)
     hasDropped = true
   }
@@ -53,7 +55,7 @@ export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unkno
   const candidates = read.filter(({ holder }) => mayBeUnion(uses.get(holder)!))
   for (const group of [...groupBy(candidates, ({ holder }) => kinds.get(holder)).values()].slice(0, TRIED_KINDS_MAX)) {
     const others = ofOtherCases(form, group, uses.get(group[0]!.holder)!, value, isVisible)
-    if (others.length === 0) continue
+    if (others.length === 0 || (!isVisible && form.codecs.isFinal)) continue
     if (!isVisible) throw refusal(others[0]!, OF_OTHER_CASE)
     form.put(others, () => undefined)
     hasDropped = true
