@@ -4,6 +4,7 @@ import { fullStoreStories } from './full-store.js'
 import { nodeStories } from './nodes.js'
 import { oneMemberStories } from './one-member.js'
 import { restorableStories } from './restorable.js'
+import { wayOutStories } from './way-out.js'
 import { workerStories } from './workers.js'
 
 export const progressStories = [
@@ -11,6 +12,7 @@ export const progressStories = [
   ...workerStories,
   ...nodeStories,
   ...fullStoreStories,
+  ...wayOutStories,
   ...restorableStories,
 ]
 

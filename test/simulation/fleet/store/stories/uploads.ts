@@ -106,6 +106,9 @@ export const uploads: Story[] = [
     name: 'A11: missing changes give an error, and a token restores the state before them',
     async play(fleet) {
       const zk = await beginWith(fleet, 50_000)
+      // A base follows the first uploaded changes, because the former backup is too small to hold its room.
+      await zk.create('/kept', fleet.random.bytes(10_000))
+      await fleet.pass(BACKUP_MS)
       await zk.create('/lost', fleet.random.bytes(10_000))
       await fleet.pass(BACKUP_MS)
       fleet.leader.kill()
