@@ -10,9 +10,9 @@ const SERVERS = ['vivarium', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 /**
  * Three instances of `start()` with a store. `bare` is in memory too, and uses no recipes. `former` is `in-memory` with
- * another version of vivarium, and `far-store` is `in-memory` with a remote store.
+ * another version of vivarium. `far-store` is `in-memory` with a remote store, and `sql-store` with PostgreSQL.
  */
-const SERVICES = ['in-memory', 'former', 'far-store', 'on-disks', 'bare'] as const
+const SERVICES = ['in-memory', 'former', 'far-store', 'sql-store', 'on-disks', 'bare'] as const
 /** `in-memory` on each of these versions. */
 const NODES = ['node-24', 'node-20'] as const
 /** `in-memory` with the flags for a small heap, and without. */

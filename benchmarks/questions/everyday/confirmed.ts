@@ -8,6 +8,7 @@ const IN_FLIGHT = 16
 /** Each has rows of its own, beside the same figures of the other products. */
 const PLACES = new Map<Contestant, readonly [id: string, where: string]>([
   ['in-memory', ['file', 'a file store']],
+  ['sql-store', ['postgres', 'PostgreSQL']],
   ['far-store', ['far', `an S3 store ${FAR_STORE_MS} ms away`]],
   ['on-disks', ['disks', 'disks']],
 ])
@@ -29,10 +30,10 @@ const measurements: readonly Measurement[] = [
 
 export const confirmed: FreshQuestion = {
   name: 'confirmed',
-  title: 'What does a confirmed write cost on a file store, on a remote store, and on disks?',
+  title: 'What does a confirmed write cost on each kind of store, and on disks?',
   byDefault: true,
   askFresh: options =>
-    withServices(['in-memory', 'far-store', 'on-disks', 'PostgreSQL'], options, async services => {
+    withServices(['in-memory', 'sql-store', 'far-store', 'on-disks', 'PostgreSQL'], options, async services => {
       const own = new Map([...services].filter(([who]) => who !== 'former'))
       const figures: Figure[] = []
       for (const each of measurements) figures.push(...rowsByPlace(await measure('confirmed', each, own, options)))
@@ -41,7 +42,8 @@ export const confirmed: FreshQuestion = {
 }
 
 function rowsByPlace(figures: readonly Figure[]): Figure[] {
-  return [...PLACES].flatMap(([place, [id, where]]) =>
+  const measured = [...PLACES].filter(([place]) => figures.some(({ who }) => who === place))
+  return measured.flatMap(([place, [id, where]]) =>
     figures
       .filter(({ who }) => who === place || !PLACES.has(who))
       .map(figure => ({

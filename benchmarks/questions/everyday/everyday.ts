@@ -26,6 +26,7 @@ const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   'in-memory': 'writes wait for a store in a directory; a crash of any or all instances loses no write',
   former: 'the package of --former; with 0.11, a crash of most instances may lose the last 5 s',
   'far-store': `as in-memory, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
+  'sql-store': 'as in-memory, with the store in a PostgreSQL server of its own',
   'on-disks': 'a crash of any or all instances loses no write',
   bare: 'as in-memory, but a lock is only a create and a delete, without a wait queue or a fence',
   etcd: 'three more servers; a crash of any or all loses no write',
@@ -96,6 +97,12 @@ export async function withServices(
     const bucket = await startBucket({ delayMs: FAR_STORE_MS })
     const stop = async () => bucket[Symbol.dispose]()
     own.push({ name: 'far-store', places: ['s3://bucket/benchmark'], programs: [vivariumProgram()], stop })
+  }
+  const database = names.includes('sql-store') ? await startPostgres() : undefined
+  if (typeof database === 'string') lineUp?.absent.add(`PostgreSQL is ${database}`)
+  else if (database !== undefined) {
+    const programs = [vivariumProgram(), database.program]
+    own.push({ name: 'sql-store', places: [database.url], programs, stop: database[Symbol.asyncDispose] })
   }
   if (options.former !== undefined) {
     const place = join(folder, 'former')

@@ -9,11 +9,8 @@ import { type Listener, type OpenProduct, type Product, RETRY_MS } from './produ
 
 export const ownProducts = {
   'in-memory': (folder, changed) => withRecipes(inFolder(folder), changed),
-  'far-store': async (url, changed) =>
-    withRecipes(
-      { VIVARIUM_STORE: url, VIVARIUM_PEER_PORT: `${(await freePorts(1))[0]}`, VIVARIUM_STORE_LEASE_MS: '20000' },
-      changed,
-    ),
+  'far-store': onServer,
+  'sql-store': onServer,
   'on-disks': (folder, changed) =>
     withRecipes({ ...inFolder(folder), VIVARIUM_DATA_DIR: join(folder, `data-${process.pid}`) }, changed),
   bare,
@@ -22,6 +19,11 @@ export const ownProducts = {
 type Variables = Readonly<Record<string, string>>
 
 const inFolder = (folder: string): Variables => ({ VIVARIUM_STORE: pathToFileURL(join(folder, 'store')).href })
+
+async function onServer(url: string, changed: Listener): Promise<Product> {
+  const [port] = await freePorts(1)
+  return withRecipes({ VIVARIUM_STORE: url, VIVARIUM_PEER_PORT: `${port}`, VIVARIUM_STORE_LEASE_MS: '20000' }, changed)
+}
 
 async function member(variables: Variables) {
   const env = {
