@@ -5,7 +5,7 @@ import { builtFile } from '../../support/built.js'
 
 function reject(before: string, after = '') {
   const program = `
-    import * as errors from '${pathToFileURL(builtFile('modules/lib/recipes/queue/uncaught-errors.js'))}'
+    import * as errors from '${pathToFileURL(builtFile('modules/lib/recipes/queue/workers/uncaught-errors.js'))}'
     const stop = () => console.log(hadError())
     errors.watchUncaughtErrors()
     ${before}

@@ -100,7 +100,13 @@ const mutants: readonly Mutant[] = [
     'hasLetter ? (lock',
     'hasLetter && lock!.czxid % 2n === 0n ? (lock',
   ],
-  ['a lower concurrency leaves the waits', /K23/, 'worker-slots', 'if (this.#count > limit)', 'if (limit === 0)'],
+  [
+    'a lower concurrency leaves the waits',
+    /K23/,
+    'workers/worker-slots',
+    'if (this.#count > limit)',
+    'if (limit === 0)',
+  ],
 ]
 
 async function violationOf(run: typeof entry.recipeRun, seed: number): Promise<string> {

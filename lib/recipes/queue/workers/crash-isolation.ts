@@ -4,12 +4,12 @@
  * - An item that must wait for another queue is skipped, and the items behind it go on.
  */
 import { filter, merge, NEVER, type Observable } from 'rxjs'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { stateWhere } from '../lease/scope.js'
-import { isSuspect, type Suspicion, suspicionOf } from './delivery-record.js'
-import type { FreeItem } from './queue-claim.js'
-import type { QueueContext } from './queue-context.js'
-import { after, type QueueView } from './queue-view.js'
+import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.js'
+import { stateWhere } from '../../lease/scope.js'
+import { isSuspect, type Suspicion, suspicionOf } from '../delivery-record.js'
+import type { FreeItem } from '../queue-claim.js'
+import type { QueueContext } from '../queue-context.js'
+import { after, type QueueView } from '../queue-view.js'
 import type { RunningItems } from './running-items.js'
 
 export class CrashIsolation {
