@@ -4,7 +4,8 @@
  */
 import { hasCode } from '../../model/errors.js'
 import { type Codec, invalidData } from './codec.js'
-import { isInstance, isObject, isSame, keysOf, partOf, setPart, tagOf } from './differences.js'
+import { isInstance, isObject, isSame, keysOf, partOf, setPart, tagOf, textOf } from './differences.js'
+import { fieldUses, type Uses } from './field-uses.js'
 import { orderOf } from './item-order.js'
 import { groupBy, type Merged, type Path } from './merge.js'
 
@@ -16,12 +17,9 @@ export interface Codecs {
   readonly check: (input: unknown) => unknown
   /** Its library makes a new object of the declared fields. Others, such as arktype, may pass on their input. */
   readonly copiesObjects: boolean
-  /** Fields that the schema is known to read. It saves a trial for each default. */
-  readonly inputs: Set<string>
   /** No update will read the value. So a field whose output cannot be stored keeps its input. @default false */
   readonly isFinal?: boolean
 }
-const INPUTS_MAX = 1000
 /** A record has any number of names, and each trial reads the whole value. Further ones count as fallbacks. */
 export const TRIED_NAMES_MAX = 16
 /** An object that gets more new names counts as a record whose keys the schema tidies. */
@@ -44,6 +42,8 @@ export interface Mismatch {
   readonly read: unknown
   /** The object of the written value that has the part. */
   readonly parent: unknown
+  /** The object of the output that has the part. */
+  readonly output: unknown
   readonly isTouched: boolean
 }
 
@@ -54,6 +54,8 @@ export const NONSENSE = [{ nonsense: [] }]
 export class Form {
   holder: [unknown]
   readonly codecs: Codecs
+  /** Undefined after a change. */
+  #uses: Map<unknown, Uses> | undefined
 
   constructor(codecs: Codecs, holder: [unknown]) {
     this.codecs = codecs
@@ -78,39 +80,46 @@ export class Form {
   mismatches(made: readonly unknown[], value: unknown, touched: Merged['touched'] | undefined): Mismatch[] {
     const found: Mismatch[] = []
     const path: unknown[] = []
-    const visit = (holder: object, key: unknown, parent: unknown, madeKey: unknown, read: unknown): void => {
-      const [stored, made] = [partOf(holder, key), partOf(parent, madeKey)]
+    const visit = (
+      holder: object,
+      key: unknown,
+      parent: unknown,
+      madeKey: unknown,
+      output: unknown,
+      readKey = madeKey,
+    ): void => {
+      const [stored, made, read] = [partOf(holder, key), partOf(parent, madeKey), partOf(output, readKey)]
       if (made === read && (stored !== undefined || read === undefined)) return
       path.push(key)
       const isTouched = touched === undefined || touched.get(parent)?.has(madeKey) === true
       const add = (read: unknown) =>
-        found.push({ holder, key, path: path.slice(1), stored, made, read, parent, isTouched })
+        found.push({ holder, key, path: path.slice(1), stored, made, read, parent, output, isTouched })
       const isList = Array.isArray(stored) && Array.isArray(made) && Array.isArray(read) && made.length === read.length
       const hasObjects = isList && made.some(item => keysOf(item) ?? Array.isArray(item))
       const inForm =
         hasObjects && (touched === undefined || touched.has(made) ? [...made.keys()] : orderOf(stored, made))
       if (inForm) {
         const order = orderOf(made, read)!
-        order.forEach((from, at) => void visit(stored, inForm[from], made, from, read[at]))
+        order.forEach((from, at) => void visit(stored, inForm[from], made, from, read, at))
         if (isTouched && order.some((from, at) => from !== at))
           add(order.map(from => stored[inForm[from]!]).concat(stored.slice(order.length)))
       } else if (keysOf(stored) && keysOf(made) && keysOf(read) && !isInstance(read)) {
-        for (const name of keysOf(made)!) visit(stored as object, name, made, name, partOf(read, name))
+        for (const name of keysOf(made)!) visit(stored as object, name, made, name, read)
         for (const name of keysOf(read)!)
-          if (partOf(made, name) === undefined) visit(stored as object, name, made, name, partOf(read, name))
+          if (partOf(made, name) === undefined) visit(stored as object, name, made, name, read)
       } else if (stored === undefined || !isSame(made, read)) add(read)
       path.pop()
     }
-    visit(this.holder, 0, made, 0, value)
+    visit(this.holder, 0, made, 0, [value])
     return found
   }
 
   /** Whether the schema ignores these parts of its input, as it does with a field that it derives or strips. */
   ignores(group: readonly Mismatch[]): boolean {
-    const { key, path, stored } = group[0]!
-    const { inputs } = this.codecs
-    const name = `${path.length} ${String(key)}`
-    if (path.length === 0 || (stored === undefined && inputs.has(name))) return false
+    const { path, stored } = group[0]!
+    if (path.length === 0) return false
+    const isRead = this.#reads(group)
+    if (isRead !== undefined) return !isRead
     const outcome = this.try(group, () => NONSENSE)
     if (outcome === 'same') return stored === undefined || this.try(group, () => null) === 'same'
     // A strict object refuses each field that it does not know.
@@ -120,8 +129,35 @@ export class Form {
       this.try(group, ({ read, made }) => read ?? made) === 'invalid'
     )
       return tagOf(group[0]!.read) !== 'Date'
-    if (inputs.size < INPUTS_MAX) inputs.add(name)
     return false
+  }
+
+  /**
+   * Whether the schema reads these fields, by the names that it asks for. A trial would reach the application's
+   * `.catch`. Undefined where names cannot tell: in a union, in a copy of all fields, and beside a possible fallback.
+   */
+  #reads(group: readonly Mismatch[]): boolean | undefined {
+    this.#uses ??= fieldUses(this.holder[0], this.codecs.check)
+    let isUnread = true
+    for (const { holder, key, stored, output, isTouched } of group) {
+      const uses = this.#uses.get(holder)
+      if (uses === undefined) return undefined
+      if (!uses.asked.has(key)) {
+        // The schema may pass a stored field on without asking for it.
+        isUnread &&= !uses.isListed && stored === undefined
+        continue
+      }
+      if (stored !== undefined) return group.every(each => isTidied(each.stored, each.read)) || undefined
+      // A field that the output lacks may be that of another case. An untouched object may have a fallback as a whole.
+      const isPassedOn = (name: unknown): boolean => {
+        const [input, result] = [partOf(holder, name), partOf(output, name)]
+        if (input === undefined || result === undefined) return input === undefined
+        return isTouched || isObject(result) || isTidied(input, result)
+      }
+      const isUnion = this.codecs.copiesObjects && uses.earlier > 0
+      return (!isUnion && uses.names.every(isPassedOn)) || undefined
+    }
+    return isUnread ? false : undefined
   }
 
   /** How the output compares with the present one if these parts have other values. It leaves the form as it is. */
@@ -132,9 +168,11 @@ export class Form {
     onSame?: (written: Stored) => void,
   ): 'same' | 'other' | 'invalid' | 'throws' {
     const former = new Map(parts.map(each => [each, partOf(each.holder, each.key)]))
+    const uses = this.#uses
     this.put(parts, partFor)
     const written = this.attempt()
     this.put(parts, each => former.get(each))
+    this.#uses = uses
     if ('error' in written) return written.isThrown ? 'throws' : 'invalid'
     // A part that comes from the clock or from chance differs without any change too.
     if (!isSame(written.value, present) && !isSameWhereSteady(written.value, present, this.output())) return 'other'
@@ -143,6 +181,7 @@ export class Form {
   }
 
   put(parts: readonly Mismatch[], partFor: (part: Mismatch) => unknown): void {
+    this.#uses = undefined
     for (const each of parts) setPart(each.holder, each.key, partFor(each))
   }
 
@@ -175,6 +214,15 @@ export function groupsOf(parts: readonly Mismatch[]): Mismatch[][] {
     return `${isReplaced || isItem ? '' : String(key)} ${isTouched} ${[stored, made, read].map(tagOf)}`
   }
   return [...groupBy(parts, nameOf).values()]
+}
+
+/** Whether they differ only as after trimming, coercing, sorting, or a change of case. */
+function isTidied(input: unknown, output: unknown): boolean {
+  const tidy = (value: unknown): string => {
+    if (Array.isArray(value)) return textOf([...new Set(value.map(tidy))].sort())
+    return (isObject(value) ? textOf(value) : String(value)).trim().toLowerCase()
+  }
+  return tidy(input) === tidy(output)
 }
 
 /** Compares `value` with `first`, except where `first` and `second` differ. */

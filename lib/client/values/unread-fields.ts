@@ -1,8 +1,8 @@
 /** Finds the fields of its input that a schema does not read. Its output may not show that, as with private fields. */
 import type { ZooKeeperError } from '../../model/errors.js'
 import { keysOf, partOf, tagOf } from './differences.js'
+import { fieldUses, type Uses } from './field-uses.js'
 import { type Form, isData, type Mismatch, NONSENSE, refusal } from './form.js'
-import { isPlainObject } from './frozen.js'
 import { groupBy } from './merge.js'
 
 const UNREAD = 'the schema does not read this field, but its class may keep it. Leave it out, or declare it'
@@ -12,24 +12,13 @@ const OF_OTHER_CASE =
 /** Each trial reads the whole value. */
 const TRIED_KINDS_MAX = 100
 
-/** What a schema does with one object of its input. */
-interface Uses {
-  /** Each request for a name, in order, even if the object lacks it. */
-  readonly names: unknown[]
-  /** So many of the requests end with the last read of a field that is read again, as by the next case of a union. */
-  earlier: number
-  /** It has asked for all keys, as a record does. */
-  isListed: boolean
-}
-
 /** Removes the fields that the schema strips from parts that keep their input form. Returns whether it has. */
 export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unknown): boolean {
   const uses = fieldUses(form.holder[0], form.codecs.check)
   const kinds = new Map([...uses].map(([holder, { names }]) => [holder, `${names}`]))
-  const asked = new Map([...uses].map(([holder, { names }]) => [holder, new Set(names)]))
   const [read, unread]: [Mismatch[], Mismatch[]] = [[], []]
   const visit = (part: Mismatch): void => {
-    const isRead = asked.get(part.holder)?.has(part.key)
+    const isRead = uses.get(part.holder)?.asked.has(part.key)
     if (isRead === false) return void unread.push(part)
     if (isRead) read.push(part)
     const holder = tagOf(part.stored) === 'Set' ? [...(part.stored as Set<unknown>)] : (part.stored as object)
@@ -42,7 +31,7 @@ export function dropUnread(form: Form, inputs: readonly Mismatch[], value: unkno
   for (const [kind, group] of groupBy(unread, ({ holder }) => kinds.get(holder))) {
     // The schema may pass an object on as it is.
     if ((!isVisible && kind === '') || form.try(group, () => undefined, value) !== 'same') continue
-    if (!isVisible && !checkOf(form, group[0]!, asked.get(group[0]!.holder)!).namesField) {
+    if (!isVisible && !checkOf(form, group[0]!, uses.get(group[0]!.holder)!.asked).namesField) {
       if (form.codecs.isFinal) continue
       throw refusal(group[0]!, UNREAD)
     }
@@ -82,7 +71,7 @@ function ofOtherCases(form: Form, fields: Mismatch[], uses: Uses, value: unknown
     uses.names.filter((name, at) => at >= from && at < to && lastReads.get(name) === at)
   const [earlier, later] = [lastIn(0, uses.earlier), lastIn(uses.earlier, uses.names.length)]
   if (earlier.length === 0 && isChecked(later[0])) return []
-  const { namesField, namesObject } = checkOf(form, fields[0]!, new Set(uses.names))
+  const { namesField, namesObject } = checkOf(form, fields[0]!, uses.asked)
   // A union whose last case takes any object finds no fault.
   if (!namesObject && (namesField || !isVisible || uses.earlier === 0)) return []
   const first = later.findIndex(isChecked)
@@ -110,46 +99,5 @@ function checkOf(form: Form, part: Mismatch, names: Set<unknown>): { namesField:
   return {
     namesField: issues.some(({ path }) => path.length >= part.path.length),
     namesObject: issues.some(({ path }) => path.length < part.path.length),
-  }
-}
-
-/** By each plain object of `input`. Empty if the schema refuses a proxy, as `structuredClone` does. */
-function fieldUses(input: unknown, check: (input: unknown) => unknown): Map<unknown, Uses> {
-  const all = new Map<unknown, Uses>()
-  const observed = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(observed)
-    if (!isPlainObject(value)) {
-      if (tagOf(value) === 'Set') return new Set(Array.from(value as Set<unknown>, observed))
-      if (tagOf(value) !== 'Map') return value
-      return new Map(Array.from(value as Map<unknown, unknown>, ([key, part]) => [key, observed(part)]))
-    }
-    const uses: Uses = { names: [], earlier: 0, isListed: false }
-    all.set(value, uses)
-    const readUntil = new Map<unknown, number>()
-    const note = (name: string | symbol): void => {
-      if (typeof name === 'string' && (!(name in value) || partOf(value, name) !== undefined)) uses.names.push(name)
-    }
-    return new Proxy(Object.fromEntries(Object.entries(value).map(([name, part]) => [name, observed(part)])), {
-      get(target, name) {
-        note(name)
-        uses.earlier = Math.max(uses.earlier, readUntil.get(name) ?? 0)
-        if (Object.hasOwn(target, name)) readUntil.set(name, uses.names.length)
-        return Reflect.get(target, name)
-      },
-      ownKeys(target) {
-        uses.isListed = true
-        return Reflect.ownKeys(target)
-      },
-      has(target, name) {
-        note(name)
-        return Reflect.has(target, name)
-      },
-    })
-  }
-  try {
-    check(observed(input))
-    return all
-  } catch {
-    return new Map()
   }
 }
