@@ -18,7 +18,7 @@ import {
 import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { Callback } from '../session/callback.js'
-import { internalsOf } from '../session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../session/client-internals.js'
 import { FolderFollower } from './folder-follower.js'
 import { FolderSide } from './folder-side.js'
 import { type ChangeCheck, type FolderPass, FolderSync } from './folder-sync.js'
@@ -53,6 +53,10 @@ export interface SyncFolderOptions {
   readonly report?: ((pass: FolderPass) => void) | undefined
 }
 
+const UNUSABLE = 'syncFolder cannot sync some files or znodes, so their former values stay'
+const INCOMPLETE = 'syncFolder has skipped a file or rounded a number'
+const LOGGED_MAX = 20
+
 const checks: Checks<SyncFolderOptions> = {
   direction: oneOf(['toTree', 'toFolder']),
   once: trueOrFalse,
@@ -67,13 +71,14 @@ const checks: Checks<SyncFolderOptions> = {
   report: aFunction(),
 }
 
+/** @param command given by `vivarium sync`, which prints the problems itself */
 export async function runSync(
   // biome-ignore lint/suspicious/noExplicitAny: znodes hold JSON, whatever the codec of the client
   client: Client<any>,
   folder: string,
   path: string,
   options: SyncFolderOptions,
-  check?: ChangeCheck,
+  command?: { readonly check?: ChangeCheck | undefined },
 ): Promise<FolderPass> {
   checkArguments(folder, path, options)
   const { direction = 'toTree', dryRun = false, allowEmpty = false, settleMs = 50, acl, signal } = options
@@ -82,7 +87,14 @@ export async function runSync(
   const internals = internalsOf(client)
   const { clock } = internals
   const reporter = options.report && new Callback(internals, { what: 'report of syncFolder', path }, options.report)
-  const report = (pass: FolderPass) => reporter?.start(pass)
+  const [logProblems, logWarnings] = [logging(internals, UNUSABLE), logging(internals, INCOMPLETE)]
+  const report = (pass: FolderPass): void => {
+    if (command === undefined && !dryRun) {
+      logProblems(pass.problems)
+      if (reporter === undefined) logWarnings(pass.warnings)
+    }
+    reporter?.start(pass)
+  }
   const files = new FolderSide(folder, (ms = settleMs) => waitFor<void>(clock, { ms, signal }, () => undefined))
   const sync = new FolderSync(files, new TreeSide(client, path, acl, options.timeout), {
     direction,
@@ -92,7 +104,7 @@ export async function runSync(
     force,
     prune,
     signal,
-    check,
+    check: command?.check,
   })
   if (!once) {
     const watched = direction === 'toFolder' ? path : undefined
@@ -101,6 +113,17 @@ export async function runSync(
   const pass = await sync.pass()
   report(pass)
   return pass
+}
+
+/** Logs the messages that the former pass did not have, in one line. */
+function logging({ warn }: ClientInternals, text: string): (found: FolderPass['warnings']) => void {
+  let known = new Set<string>()
+  return found => {
+    const all = found.map(({ message }) => message)
+    const added = all.filter(message => !known.has(message))
+    known = new Set(all)
+    if (added.length > 0) warn(text, { count: added.length, causes: added.slice(0, LOGGED_MAX) })
+  }
 }
 
 function checkArguments(folder: string, path: string, options: SyncFolderOptions): void {

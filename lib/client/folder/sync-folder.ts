@@ -12,6 +12,7 @@ export type { SyncFolderOptions }
  *
  * Rejects with BAD_ARGUMENTS, and with the error that ends the client. With `once` or `dryRun` also with
  * FOLDER_UNREADABLE, SOURCE_EMPTY, ABORTED and the codes of `multi`; without them, `report` gets these as problems.
+ * The client's logger gets each new problem, and without `report` each new warning too. A dry run logs nothing.
  *
  * Which files it reads:
  * - It reads `.json`, `.yaml`, `.yml`, `.toml`, `.env` and `.env.NAME`, in upper or lower case. The ending decides, so
@@ -25,7 +26,7 @@ export type { SyncFolderOptions }
  * How values become JSON:
  * - JSON may have comments and trailing commas. Values of `.env` stay text. `${NAME}` outside of single
  *   quotes is refused there, and so is a name that stands twice.
- * - A YAML section whose keys are all commented out becomes `{}`.
+ * - A YAML key without a value becomes `null`, also if its section is commented out.
  * - YAML's aliases and merge keys become copies, `!!set` becomes a list, and `!!binary` its Base64 text. `!!omap` and
  *   `!!pairs` become lists of objects with one name each.
  * - Dates and times become ISO 8601 text, with all digits of the seconds.

@@ -4,7 +4,6 @@
  * - Plain `yes`, `no`, `on`, `off` and numbers such as `0755` are refused: YAML 1.1 reads other values than YAML 1.2.
  * - A tag that the parser does not know is refused, so no `!secret` becomes an ordinary string.
  * - A file with only comments or bare text is refused. It is usually a truncated file or a Git LFS pointer.
- * - A section whose keys are all commented out is `{}`. YAML makes it null, which may switch a feature off.
  * - `Values` compares names and resolves aliases, because the parser takes quadratic time for both.
  */
 import {
@@ -183,25 +182,9 @@ class Values {
       if (names.has(name)) this.#fail(key, `the name ${JSON.stringify(shown(name))} is given twice; delete one`)
       names.add(name)
       if (isMerge) this.#merge(fields, this.of(value), key)
-      else fields.set(name, this.of(value) ?? (this.#isCommentedOut(key, value) ? {} : null))
+      else fields.set(name, this.of(value))
     }
     return node.tag === `${TAG}set` ? [...fields.keys()] : Object.fromEntries(fields)
-  }
-
-  /** Whether the key has no value, and the comments below it have a `name:` that is indented further. */
-  #isCommentedOut(key: ParsedNode, value: ParsedNode | null): boolean {
-    if (!isScalar(value) || value.source !== '' || value.tag !== undefined) return false
-    const column = key.range[0] - this.#text.lastIndexOf('\n', key.range[0]) - 1
-    const comment = /\n(?: *|( *)#+ ?( *)(.*))(?=\n|$)/y
-    comment.lastIndex = this.#text.indexOf('\n', key.range[1])
-    if (comment.lastIndex < 0) return false
-    for (let line = comment.exec(this.#text); line !== null; line = comment.exec(this.#text)) {
-      const [, before = '', after = '', text = ''] = line
-      if (text !== '' && before.length + after.length <= column) return false
-      if (text.startsWith('- ')) return false
-      if (/^\S+:(?: |$)/.test(text)) return true
-    }
-    return false
   }
 
   #name(key: ParsedNode): string {

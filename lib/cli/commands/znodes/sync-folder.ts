@@ -89,7 +89,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       report,
     } as const
     const check = flags.check ? checker({ flags, out, signal, connection }, zk, path!) : undefined
-    const { problems, changes } = await runSync(zk, folder!, path!, options, check)
+    const { problems, changes } = await runSync(zk, folder!, path!, options, { check })
     if (wait && !(flags.check && problems.length > 0)) {
       const znodes = changes.map(({ path, before, after }) => ({ path, fields: changedFields(before, after) }))
       const change = { path: path!, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes }

@@ -188,7 +188,7 @@ describe('a configuration file', () => {
     ['toml', `a = [\n'\\', # nan\n'''1e999'''', """\n1e999"""]`, { a: ['\\', "1e999'", '1e999'] }],
     ['env', 'A= # none\nB="#b"\nno_proxy=1\nNO_PROXY=1', { A: '', B: '#b', no_proxy: '1', NO_PROXY: '1' }],
     ['env', "A='${B}'\nC=a$b", { A: '${B}', C: 'a$b' }],
-    ['yaml', 'a:\n\n  # why\n  # b: 1\nc:\n# d: 1\ne:\n  # - f: 1\n', { a: {}, c: null, e: null }],
+    ['yaml', 'a:\n\n  # why\n  # b: 1\nc:\n# d: 1\ne:\n  # - f: 1\n', { a: null, c: null, e: null }],
   ]
   for (const [format, text, value] of kept)
     it(`in ${format} keeps the meaning of ${JSON.stringify(text)}`, async () =>

@@ -85,11 +85,15 @@ describe('settings from a synced file', () => {
       expect(await read('a.yml', 'limit:\n', { schema: coerced })).to.deep.equal({ limit: 9 })
     })
 
-    it('tell a commented section from null', async () => {
+    it('take a commented section for null, if they accept that', async () => {
       const options = { schema: z.object({ tls: z.object({ port }).nullable() }), defaults: { tls: { port: 1 } } }
-      expect(await read('a.yaml', 'tls:\n  # port: 2\n', options)).to.deep.equal({ tls: { port: 1 } })
+      expect(await read('a.yaml', 'tls:\n  # port: 2\n', options)).to.deep.equal({ tls: null })
       expect(await read('a.yaml', 'tls: null\n  # port: 2\n', options)).to.deep.equal({ tls: null })
       expect(await read('a.json', '{"tls":null}', { defaults })).to.equal('INVALID_DATA')
+    })
+
+    it('keep the defaults for the {} that 0.12 has stored of such a section', async () => {
+      expect(await read('a.yaml', 'tls: {}\nproxy: {}\nhosts: {}\n', { defaults })).to.deep.equal(defaults)
     })
 
     it('let a variable set one key of an empty section', async () => {
