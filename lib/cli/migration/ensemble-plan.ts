@@ -9,6 +9,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { withOwnBusKeys } from './bus-keys.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
+import { withOwnTtls, withoutExpired } from './expired-entries.js'
 import {
   ancestorsOf,
   EMPTY_ZNODE,
@@ -62,7 +63,8 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   await zk.sync()
   const includes = (path: string) => options.prune || whole.znodes.has(path)
   const { znodes: present } = await readSubtree(zk, whole.root, options, includes)
-  const copy = withOwnBusKeys(hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole), present)
+  const accepted = hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole)
+  const copy = withoutExpired(withOwnTtls(withOwnBusKeys(accepted, present), present))
   const creates: Write[] = []
   const sets: Overwrite[] = []
   const setAcls: Overwrite[] = []

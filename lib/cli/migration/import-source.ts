@@ -11,6 +11,7 @@ import { refuse } from '../command.js'
 import { unreadable } from '../input.js'
 import { connectionOf } from '../server-flags.js'
 import { copyFromEnsemble } from './ensemble-reader.js'
+import { withoutExpired } from './expired-entries.js'
 import { parseZxid, readExport } from './export-file.js'
 import { digestFlag, FROM, fromFlags, type ImportCall, keyFlag, logFlags, refuseFlags } from './import-flags.js'
 import { copyOfBackup } from './restore.js'
@@ -32,13 +33,15 @@ const LIFETIMES_LOST = 'containers and TTL znodes become persistent: a running e
 
 export async function withSource<T>(call: ImportCall, use: (source: Source) => Promise<T>): Promise<T> {
   const { from, path, to, 'no-acl': noAcl } = call.flags
+  // A new data directory keeps each `mtime`.
+  const partOf = (all: TreeCopy) => subtreeOf('data-dir' in call.flags ? all : withoutExpired(all, path), path, to)
   if (from === undefined) {
     refuseFlags(call, fromFlags, 'needs --from')
     const name = call.operands[0]!
     const whole = await readFiles(call, name).catch(error => {
       throw error instanceof Error && 'syscall' in error ? unreadable(name, error) : error
     })
-    const copy = subtreeOf(whole, path, to)
+    const copy = partOf(whole)
     return use({ copy: noAcl ? withOpenAcls(copy) : copy, changes: async () => [] })
   }
   refuseFlags(call, { ...logFlags, ...digestFlag }, NEEDS_FILES)
@@ -47,7 +50,7 @@ export async function withSource<T>(call: ImportCall, use: (source: Source) => P
   try {
     const read = () => copyFromEnsemble(zk, path ?? '/', { acls: !noAcl, signal: call.signal })
     const first = await read()
-    const copy = subtreeOf({ ...first, notes: [...first.notes, LIFETIMES_LOST] }, path, to)
+    const copy = partOf({ ...first, notes: [...first.notes, LIFETIMES_LOST] })
     return await use({ copy, changes: async () => differingPaths(first.znodes, (await read()).znodes) })
   } finally {
     await zk.close()

@@ -9,7 +9,7 @@ const EARLY = /deleted before its time/
 const mutants: readonly (readonly [name: string, file: string, from: string, to: string, found: RegExp])[] = [
   ['the sweep deletes without its check', 'sweeper', "unchangedStep(path, 'data', mzxid)", 'checkStep(path)', EARLY],
   ['the sweep trusts its own clock', 'sweeper', 'Math.min(leaderTime, this.#rule.now())', 'this.#rule.now()', EARLY],
-  ['no instance sweeps', 'sweeper', 'await this.#sweep()', 'false', /never deleted/],
+  ['no instance sweeps', 'sweeper', 'await this.#sweep(until)', 'false', /never deleted/],
   ['a read deletes what it finds expired', 'znode-writer', 'write !== deleting ?', 'false ?', EARLY],
   ['a write sees an expired entry', 'znode-writer', 'rule.hasExpired(path, data, reads)', 'false', /gets the expired/],
   ['get waits for the timer', 'map-entries', 'timer.timeOf(key) <= timer.now()', 'false', /gets the expired/],

@@ -170,6 +170,65 @@ describe('a shared map whose entries expire', () => {
     expect(await stored()).to.have.length(0)
   })
 
+  it('deletes entries before a job closes the map or its client', async () => {
+    await (await open({ ttl: 1000 })).close()
+    for (const close of ['map', 'client']) {
+      await world.zk.create('/m/a', 1, { parents: true })
+      await advance(10_000)
+      const zk = await withoutLogin()
+      const map = await open({ ttl: 1000 }, zk)
+      await (close === 'map' ? map : zk).close()
+      expect(await stored()).to.deep.equal([])
+    }
+  })
+
+  it('C32: on a new member, deletes at once only what had expired at a write from before its time', async () => {
+    await world.zk.create('/m/first', 1, { parents: true })
+    await advance(2000)
+    await world.zk.create('/m/second', 1)
+    await advance(10_000)
+    await world.zk.create('/m/recent', 1)
+    await advance(2000)
+    await (await open({ ttl: 1000 })).close()
+    expect(await stored()).to.deep.equal(['recent', 'second'])
+  })
+
+  describe('records its ttl', () => {
+    const RECORD = { sharedMap: { ttl: HOUR } }
+
+    it('at each kind of write, before its client closes, and again after a delete', async () => {
+      for (const inTransaction of [false, true]) {
+        const zk = await withoutLogin()
+        const map = await open({ ttl: HOUR }, zk)
+        const write = () => (inTransaction ? zk.transact(view => map.in(view).set('a', 1)) : map.set('a', 1))
+        await write()
+        await advance(1000)
+        await world.zk.delete('/m', { recursive: true })
+        await write()
+        await zk.close()
+        expect(await world.stored('/m')).to.deep.equal(RECORD)
+        await world.zk.delete('/m', { recursive: true })
+      }
+    })
+
+    it('once, as the last writer has it', async () => {
+      const maps = [await open({ ttl: HOUR }), await open({ ttl: MINUTE }), await open({})]
+      for (const [at, expected] of [RECORD, { sharedMap: { ttl: MINUTE } }, undefined].entries()) {
+        for (const key of 'ab') await maps[at]!.set(key, 1)
+        await advance(1000)
+        const { value, stat } = await world.zk.get('/m')
+        expect([value, stat.version]).to.deep.equal([expected, at + 1])
+      }
+    })
+
+    it('in no znode that has other data, and warns once', async () => {
+      await world.zk.create('/m', 'own')
+      for (const map of [await open({}), await open({ ttl: HOUR })]) for (const key of 'ab') await map.set(key, 1)
+      await advance(1000)
+      expect([await world.stored('/m'), world.warnings.length]).to.deep.equal(['own', 1])
+    })
+  })
+
   it('deletes entries whose keys do not fit into one request', async () => {
     const map = await open({ ttl: 1000 })
     await Promise.all(upTo(70).map(n => map.set(`${n}`.padEnd(1024, '\uffff'), n)))

@@ -1,0 +1,15 @@
+/** Makes the golden directory, once: node --import tsx test/release/golden/map-ttl/make.ts */
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Peer, sharedMap } from '../../../../lib/index.js'
+
+const dataDir = fileURLToPath(new URL('directory', import.meta.url))
+{
+  await using peer = await Peer.open({ id: 1, dataDir })
+  await using zk = await peer.client()
+  await (await sharedMap(zk, '/codes', { ttl: 1000 })).set('4711', 'ann')
+}
+// These name times, paths and processes of this machine.
+for (const name of await readdir(dataDir, { recursive: true }))
+  if (/(^|\/)(LOG|LOG\.old|LOCK|held|inode)$/.test(name)) await rm(join(dataDir, name), { recursive: true })

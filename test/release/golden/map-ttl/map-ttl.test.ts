@@ -1,0 +1,23 @@
+/** Every later release must read the `ttl` that the map in directory/ has recorded. Never change it. */
+import { cp } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { expect } from 'chai'
+import { copyFromEnsemble } from '../../../../lib/cli/migration/ensemble-reader.js'
+import { withoutExpired } from '../../../../lib/cli/migration/expired-entries.js'
+import { Peer, text } from '../../../../lib/index.js'
+import { testFolder } from '../../../support/temporary-folders.js'
+
+describe("the golden directory of a map's ttl", function () {
+  this.timeout(60_000)
+
+  it('lets an import leave the expired entry out', async () => {
+    const dataDir = testFolder()
+    await cp(fileURLToPath(new URL('directory', import.meta.url)), dataDir, { recursive: true })
+    await using peer = await Peer.open({ id: 1, dataDir })
+    await using zk = await peer.client()
+    expect((await zk.withCodec(text).get('/codes')).value).to.equal('{"sharedMap":{"ttl":1000}}')
+    const copy = await copyFromEnsemble(zk, '/codes', { acls: false, signal: undefined })
+    expect([...copy.znodes.keys()]).to.deep.equal(['/codes', '/codes/4711'])
+    expect([...withoutExpired(copy).znodes.keys()]).to.deep.equal(['/codes'])
+  })
+})
