@@ -20,6 +20,8 @@ import { validateMerged } from './validation.js'
 const VALUE_LENGTH_MAX = 1000
 /** A shorter text may be part of another value by chance. */
 const QUOTE_LENGTH = 4
+/** The same for the variables of the whole process, many of which are short words. */
+const VARIABLE_QUOTE_LENGTH = 8
 
 export interface Sources extends Naming {
   readonly path: string
@@ -100,8 +102,16 @@ function keysOf(
 
 /** The text of a variable may be a secret that is not declared. A schema may copy either into another setting. */
 function shownValues({ value: settings, given }: InUse, secrets: Secrets): (names: readonly string[]) => string {
-  const isPrivate = (names: readonly string[], value: unknown) =>
-    secrets.has(names) || (given.originOf(names)?.from === 'environment' && !isNumberOrBoolean(value))
+  const variables = Object.values(process.env).flatMap(text => text || [])
+  const quotesVariable = (text: string) =>
+    variables.some(each => (each.length < VARIABLE_QUOTE_LENGTH ? text === each : text.includes(each)))
+  const isPrivate = (names: readonly string[], value: unknown): boolean => {
+    if (secrets.has(names)) return true
+    const from = given.originOf(names)?.from
+    if (from === 'znode' || isNumberOrBoolean(value)) return false
+    // The application may take a default from the environment.
+    return from === 'environment' || [value].flat().some(item => typeof item === 'string' && quotesVariable(item))
+  }
   const texts = given
     .parts()
     .flatMap(([names, { value }]) => (isPrivate(names, valueAt(settings, names) ?? value) ? textsOf(value) : []))

@@ -37,12 +37,21 @@ export function variablesOf(env: EnvOption, variables: Variables): Variable[] {
   const values = new Map(Object.entries(variables))
   const isDerived = typeof env === 'string'
   const named = isDerived
-    ? withPrefix(env.endsWith('_') ? env : `${env}_`, [...values.keys()])
+    ? withPrefix(
+        env.endsWith('_') ? env : `${env}_`,
+        [...values.keys()].filter(name => !isServiceLink(name, values)),
+      )
     : Object.entries(env).map(([setting, name]) => ({ name, parts: setting.split('.') }))
   return named
     .map(({ name, parts }) => ({ name, text: values.get(name) ?? '', parts, isDerived }))
     .filter(({ text }) => text !== '')
     .sort((a, b) => a.parts.length - b.parts.length)
+}
+
+/** Kubernetes gives each container `GATEWAY_PORT=tcp://10.0.0.7:80` if a Service is named `gateway`. */
+function isServiceLink(name: string, values: ReadonlyMap<string, string | undefined>): boolean {
+  const hasService = name.endsWith('_PORT') && values.has(name.replace(/PORT$/, 'SERVICE_HOST'))
+  return hasService && /^(?:tcp|udp|sctp):\/\//.test(values.get(name) ?? '')
 }
 
 function withPrefix(prefix: string, names: readonly string[]): { name: string; parts: string[] }[] {

@@ -161,6 +161,20 @@ describe('W18: a change that the instances check', function () {
     await run('settings get /other', 1, /no instance has settings at \/other/)
   })
 
+  it('shows no default that has the text of a variable', async () => {
+    const { PATH } = process.env
+    await settings(gateway, '/config', { defaults: { dsn: `db://${PATH}@host`, all: [PATH], host: 'db' } })
+    expect(await run('settings get /config', 0, /dsn +\[hidden].*all +\[hidden].*host +"db"/s)).not.to.include(PATH)
+  })
+
+  it('gives a new znode the ACL of its nearest ancestor', async () => {
+    const acl = [{ perms: Permission.ALL, scheme: 'ip', id: '127.0.0.1' }]
+    await orders.create('/private', undefined, { acl })
+    await run('settings set /private/app/config password=hunter2 --force', 0, /./)
+    for (const path of ['/private/app', '/private/app/config'])
+      expect((await orders.getAcl(path)).acl).to.deep.equal(acl)
+  })
+
   it('writes no refused value, and shows it to no subscriber or log', async () => {
     const schema = z.object({ pin: z.string().refine(pin => pin.length < 5, { error: ({ input }) => `not ${input}` }) })
     await gateway.create('/config', '{"pin":"1"}')

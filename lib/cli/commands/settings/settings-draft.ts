@@ -17,6 +17,7 @@ import { isPlainObject } from '../../../client/values/frozen.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { joinPath } from '../../../model/tree/path.js'
+import { aclFor } from '../../../recipes/lease/protection.js'
 import { refuse } from '../../command.js'
 import { overtaken, requireUnchanged } from '../znodes/check-flag.js'
 import { withField, withoutField } from '../znodes/json-edit.js'
@@ -117,12 +118,18 @@ export class SettingsDraft {
     // Children come before their parents, as a deletion needs it.
     const steps = [...this.#read.values()].toReversed().map(znode => this.#stepOf(znode))
     const root = this.#read.get(this.#root)!
-    const written: Promise<unknown> =
-      root.stat === undefined
-        ? this.#zk.create(root.path, Buffer.from(this.#texts.get(root)!), { ...options, parents: true })
-        : this.#zk.multi(steps, options)
+    const written: Promise<unknown> = root.stat === undefined ? this.#create(root) : this.#zk.multi(steps, options)
     const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NOT_EMPTY'] as const
     if ((await except(conflicts, written)) === undefined) throw overtaken(this.#root)
+  }
+
+  /** ZooKeeper inherits no ACL, and an open znode would show its settings to every client. */
+  async #create(root: Znode): Promise<string> {
+    const [zk, signal, { path }] = [this.#zk, this.#signal, root]
+    const acl = await except('NO_AUTH', aclFor(zk, path, signal, undefined))
+    const why = `the ACL above ${path} cannot be copied. Use an identity with ADMIN, or run create --acl first`
+    if (acl === undefined) throw new ZooKeeperError('NO_AUTH', why, { path })
+    return zk.create(path, Buffer.from(this.#texts.get(root)!), { signal, acl, parents: true })
   }
 
   #textWithout(znode: Znode, fields: readonly (readonly string[])[]): string {

@@ -32,6 +32,13 @@ describe('a variable', () => {
     }
   }
 
+  it('sets nothing if Kubernetes has made it for a Service', async () => {
+    const [defaults, service, link] = [{ port: '80' }, { APP_SERVICE_HOST: '10.0.0.7' }, 'tcp://10.0.0.7:80']
+    expect(await read({ defaults }, { ...service, APP_PORT: link })).to.deep.equal(defaults)
+    expect(await read({ defaults }, { ...service, APP_PORT: '81' })).to.deep.equal({ port: '81' })
+    expect(await read({ defaults }, { APP_PORT: link })).to.deep.equal({ port: link })
+  })
+
   it('sets its setting to any value, however the name is spelt', async () => {
     const spellings = ['baseUrl', 'baseURL', 'base_url', 'base-url', 'BASE_URL', 'BaseUrl', 'base.url', 'baseurl']
     const name = fc.constantFrom(...spellings)
