@@ -26,6 +26,7 @@ async function open(behaviour: Behaviour) {
     clock,
     store,
     check: () => checkConditionalWrites(store, { clock: new VirtualClock(), signal }),
+    examine: () => store.serverTraits.examine(signal),
     read: async () => (await store.read('a', signal))!,
     write: (text: string, expected?: string) => store.write('a', Buffer.from(text), expected, signal),
   }
@@ -99,6 +100,94 @@ describe('the store at s3://', () => {
       using bucket = await open({ onPut })
       expect((await rejectionOf(bucket.write('first'))).message).to.include('the outcome is unknown')
     })
+})
+
+describe('the requests of the store at s3://', () => {
+  it('share a connection, except after a refused write', async () => {
+    using bucket = await open({})
+    let version: string | undefined
+    for (let count = 0; count < 10; count++) version = await bucket.write('next', version)
+    expect(bucket.connections()).to.equal(1)
+    expect(await bucket.write('new')).to.equal(undefined)
+    await bucket.write('last', version)
+    expect(bucket.connections()).to.equal(2)
+  })
+
+  for (const [ignoresMissing, methods] of [
+    [false, ['PUT']],
+    [true, ['HEAD', 'PUT']],
+  ] as const)
+    it(`are ${methods} for a write if the server ${ignoresMissing ? 'ignores' : 'obeys'} If-Match on a missing object`, async () => {
+      using bucket = await open({ ignoresMissing })
+      await bucket.check()
+      await bucket.examine()
+      expect([...bucket.objects.keys()]).to.eql(['check'])
+      const first = await bucket.write('first')
+      bucket.methods.length = 0
+      const second = await bucket.write('second', first)
+      expect(bucket.methods).to.eql(methods)
+      await bucket.store.delete('a', signal)
+      expect([await bucket.write('third', second), await bucket.read()]).to.eql([undefined, undefined])
+    })
+
+  it('keep the HEAD before a retry', async () => {
+    using bucket = await open({ limit: refusal(429, 'TooManyRequests') })
+    await bucket.check()
+    await bucket.examine()
+    const first = await bucket.write('first')
+    bucket.methods.length = 0
+    await bucket.write('second', first)
+    expect(bucket.methods.join()).to.match(/^PUT(,HEAD,PUT)+$/)
+  })
+
+  for (const limit of [refusal(429, 'TooManyRequests'), refusal(503, 'SlowDown')])
+    it(`show that a server keeps throttling by ${limit.status}, until it has stopped for a minute`, async () => {
+      using bucket = await open({ limit })
+      const { serverTraits } = bucket.store
+      await bucket.check()
+      await bucket.examine()
+      let version = await bucket.write('second', await bucket.write('first'))
+      expect(serverTraits.throttling).to.equal(undefined)
+      for (let count = 0; count < 4; count++) version = await bucket.write('next', version)
+      expect(serverTraits.throttling).to.include('keeps throttling')
+      bucket.clock.advanceSync(60_000)
+      expect(serverTraits.throttling).to.equal(undefined)
+    })
+
+  it('take renewed credentials from their file, and read it at most every 2 s', async () => {
+    let valid = 'first'
+    const refuses: Behaviour['refuses'] = ({ headers }) =>
+      headers.authorization!.includes(`=${valid}/`) ? undefined : refusal(403, 'InvalidAccessKeyId')
+    using bucket = await open({ refuses })
+    const file = join(testFolder(), 'credentials')
+    const save = () => writeFile(file, `[default]\naws_access_key_id = ${valid}\naws_secret_access_key = a\n`)
+    const before = { ...process.env }
+    const { AWS_ENDPOINT_URL_S3, AWS_EC2_METADATA_DISABLED } = before
+    const clear = () => {
+      for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
+    }
+    clear()
+    const files = { AWS_CONFIG_FILE: `${file}.none`, AWS_SHARED_CREDENTIALS_FILE: file }
+    Object.assign(process.env, { AWS_ENDPOINT_URL_S3, AWS_EC2_METADATA_DISABLED }, files)
+    const store = new S3Store({ bucket: 'bucket', prefix: '' }, bucket.clock)
+    const write = (expected?: string) => store.write('a', Buffer.from(valid), expected, signal)
+    try {
+      expect((await rejectionOf(write())).name).to.equal('CredentialsProviderError')
+      await save()
+      bucket.clock.advanceSync(2000)
+      const first = await write()
+      valid = 'second'
+      await save()
+      expect((await rejectionOf(write(first))).message).to.include('403')
+      bucket.clock.advanceSync(2000)
+      expect(await write(first)).to.be.a('string')
+      expect(Buffer.from((await store.read('a', signal))!.data).toString()).to.equal('second')
+    } finally {
+      await store.close()
+      clear()
+      Object.assign(process.env, before)
+    }
+  })
 })
 
 describe('the store at s3://, with an AWS profile', () => {

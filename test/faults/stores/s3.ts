@@ -3,7 +3,12 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { PutObjectCommand } from '@aws-sdk/client-s3'
+import {
+  CreateBucketCommand,
+  ListObjectVersionsCommand,
+  PutBucketVersioningCommand,
+  PutObjectCommand,
+} from '@aws-sdk/client-s3'
 import { expect } from 'chai'
 import { systemClock } from '../../../lib/platform/clock.js'
 import { EncryptedStore } from '../../../lib/store/encrypted-store.js'
@@ -14,6 +19,7 @@ import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
 import { expectNoLoss } from '../../support/stores/killed-writers.js'
 import { type Minio, startMinio } from '../../support/stores/minio.js'
+import { eventually } from '../../support/until.js'
 import { expectRestart } from './restart.js'
 
 const { signal } = new AbortController()
@@ -43,6 +49,39 @@ describe('the store at s3://', () => {
   it('loses no acknowledged write when all instances are killed', async function () {
     this.timeout(300_000)
     await expectNoLoss({ VIVARIUM_STORE: newUrl(), VIVARIUM_STORE_LEASE_MS: '3000' })
+  })
+
+  describe('with versioning', () => {
+    const Bucket = 'versions'
+    const create = (url = `s3://${Bucket}/${randomUUID()}`) => ({ open: () => openStore(url) })
+    before(async () => {
+      await minio.client.send(new CreateBucketCommand({ Bucket }))
+      await minio.client.send(
+        new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
+      )
+    })
+
+    runChecks('complies:', storeChecks({ create }))
+
+    it('keeps only the current version of an object, and nothing of a deleted one', async () => {
+      const store = await open(`s3://${Bucket}/few`)
+      let version: string | undefined
+      for (let count = 0; count < 300; count++) {
+        version = await store.write('a', Buffer.from(`${count}`), version, signal)
+        expect(version).to.be.a('string')
+      }
+      await store.write('b', DATA, undefined, signal)
+      await store.delete('b', signal)
+      await eventually(async () => {
+        const all = await minio.client.send(new ListObjectVersionsCommand({ Bucket, Prefix: 'few/' }))
+        expect([all.Versions?.map(({ ETag }) => ETag), all.DeleteMarkers]).to.eql([[version], undefined])
+      })
+    })
+
+    it('loses no acknowledged write when all instances are killed', async function () {
+      this.timeout(300_000)
+      await expectNoLoss({ VIVARIUM_STORE: `s3://${Bucket}/killed`, VIVARIUM_STORE_LEASE_MS: '3000' })
+    })
   })
 
   it('takes over a running fleet from a directory', () => expectMove(newUrl()))
