@@ -42,8 +42,7 @@ describe('start() without variables', function () {
   const countOf = async (program: RunningProgram) => Number((await program.line(/^count: (\d+)/))[1])
   async function outputOf(program: RunningProgram): Promise<string> {
     await program.ended
-    // On a busy machine, that warning is true.
-    return program.lines.filter(line => !line.startsWith('vivarium warn: this process stalled')).join('\n')
+    return program.lines.join('\n')
   }
   const once = (env?: NodeJS.ProcessEnv, ...flags: string[]) =>
     outputOf(node([...flags, join(project, 'count.mjs')], env))
@@ -113,16 +112,17 @@ describe('start() without variables', function () {
 
   it('stays in memory in tests and builds, also in a pod', async () => {
     const pod = { KUBERNETES_SERVICE_HOST: '127.0.0.1', NODE_ENV: 'production' }
-    const outputs = await Promise.all([
-      once({ VIVARIUM_DATA_DIR: ':memory:' }),
-      once({ ...pod, OPTIONS: '{"env":{}}' }),
-      once({ ...pod, NODE_ENV: 'test' }),
-      once({ NODE_ENV: 'test', OPTIONS: '{"env":{"VIVARIUM_LOG_LEVEL":"error"}}' }),
-      once({ ...pod, NODE_TEST_CONTEXT: 'child' }),
-      once({ ...pod, VITEST: 'true' }),
-      once({ ...pod, NEXT_PHASE: 'phase-production-build' }),
-      once(pod, '--import=data:text/javascript,globalThis.describe=()=>{}'),
-    ])
+    // In turn, because eight starts at once would stall each other, and say so.
+    const outputs = [
+      await once({ VIVARIUM_DATA_DIR: ':memory:' }),
+      await once({ ...pod, OPTIONS: '{"env":{}}' }),
+      await once({ ...pod, NODE_ENV: 'test' }),
+      await once({ NODE_ENV: 'test', OPTIONS: '{"env":{"VIVARIUM_LOG_LEVEL":"error"}}' }),
+      await once({ ...pod, NODE_TEST_CONTEXT: 'child' }),
+      await once({ ...pod, VITEST: 'true' }),
+      await once({ ...pod, NEXT_PHASE: 'phase-production-build' }),
+      await once(pod, '--import=data:text/javascript,globalThis.describe=()=>{}'),
+    ]
     expect([new Set(outputs), readdirSync(cwd)]).to.deep.equal([new Set(['count: 1']), []])
   })
 
