@@ -52,11 +52,8 @@ export async function compare(
     figures.push(...(answer ?? []).map(figure => ({ ...versions, ...figure, question })))
     const [programs, absent, notes] = [[...lineUp.programs], [...lineUp.absent], [...lineUp.notes]]
     // An interrupted run keeps what it has measured.
-    const { isBrief = false, rows } = options
-    await save(
-      { machine, programs, absent, notes, at, command, isBrief, rows, figures, elections: elected },
-      options.out,
-    )
+    const { rows } = options
+    await save({ machine, programs, absent, notes, at, command, rows, figures, elections: elected }, options.out)
   }
   try {
     let contest: Contest | undefined

@@ -20,7 +20,7 @@ import { untilQuiet } from './quiet.js'
 import { type Sample, type Settling, type SettlingRule, settle } from './settling.js'
 
 const extension = extname(import.meta.url)
-const JVM_COMPILERS = /^C[12] Compiler/
+export const JVM_COMPILERS = /^C[12] Compiler/
 
 export interface ContestOptions {
   /** Length of one measurement. */
@@ -36,8 +36,6 @@ export interface ContestOptions {
   readonly nodes: number
   /** The whole programme, which takes longer. */
   readonly full: boolean
-  /** The default run. It leaves out the variants of vivarium that the README does not show. */
-  readonly isBrief?: boolean
   /** Folders of other versions. @default Debian's packages */
   readonly zookeeper?: string | undefined
   readonly etcd?: string | undefined

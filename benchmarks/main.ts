@@ -7,13 +7,11 @@ import { questions } from './questions/all.js'
 
 endAllAtExit()
 const given = argumentsOrExit()
-const isBrief = (given.names.length === 0 || given.rows !== undefined) && !given.full
 const asked = questions.filter(({ name, byDefault }) =>
   given.names.length === 0 ? given.full || byDefault : given.names.includes(name),
 )
 await compare(asked, {
   ...given,
-  isBrief,
   ms: given.seconds * 1000,
   settleMs: given.settle * 1000,
   zookeeper: given.zookeeper ?? ifInstalled(ZOOKEEPER),

@@ -11,7 +11,7 @@ export const requireClient = createRequire(join(FOLDER, 'package.json'))
 /** Empty if they are installed. */
 export function whyNoClients(): string[] {
   if (existsSync(join(FOLDER, 'node_modules'))) return []
-  return ['the clients of Redis, PostgreSQL and etcd are absent: .ci/install bench-clients']
+  return ['the clients of Redis, PostgreSQL, ZooKeeper and etcd are absent: .ci/install bench-clients']
 }
 
 /** @example clientVersion('pg') // 'pg 8.23.1' */

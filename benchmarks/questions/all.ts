@@ -15,6 +15,7 @@ import { memory } from './ensemble/memory.js'
 import { sizes } from './ensemble/sizes.js'
 import { confirmed } from './everyday/confirmed.js'
 import { everyday } from './everyday/everyday.js'
+import { members } from './everyday/members.js'
 import { nodeVersions } from './everyday/node-versions.js'
 import { resident } from './everyday/resident.js'
 import { smallHeap } from './everyday/small-heap.js'
@@ -34,8 +35,9 @@ import { watches } from './watches.js'
 import { moreWrites, writes } from './writes.js'
 
 export const questions: readonly (Question | FreshQuestion)[] = [
-  everyday,
+  members,
   confirmed,
+  everyday,
   roundTrip,
   resident,
   smallHeap,

@@ -6,7 +6,6 @@ import { measureCalls, sizeText } from './calls.js'
 export const writes: Question = {
   name: 'writes',
   title: 'How many durable writes a second, and what does one cost?',
-  byDefault: true,
   ask: contest => measureWrites(contest, 100, contest.options.inFlight ?? [1, 512]),
 }
 

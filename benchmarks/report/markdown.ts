@@ -4,26 +4,25 @@
  * - `figures` is a table, with the peers that are ahead in bold. `cpu` has the CPU time per operation of those figures.
  * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
  * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
- *   Its last column says what survives a crash of all processes.
  * - `run` names the command, the machine and the programs behind those figures.
  * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
 import type { Figure } from '../question.js'
 import { type Row, rowsOf, shown } from './comparisons.js'
 import type { Report } from './page.js'
-import { type Column, cellsOf, figureText, IN_WORDS, SURVIVORS, UNSETTLED } from './table.js'
+import { type Column, cellsOf, figureText, IN_WORDS, UNSETTLED } from './table.js'
 
 const PLACE = /^<!-- (figures|cpu|sizes|summary|run): (.*) -->\n[\s\S]*?^<!-- end -->$/gm
 const COLUMNS = 120
 const NOT_MEASURED = 'Not measured in this run.'
 
 /**
+ * Only the places for which the reports have every name change. The figures of a run with `--rows` join the rows that
+ * a table has, if its versions are the same.
  * @param reports a row comes from the last one among those with the most contestants for it. So the warm-up of a run
  * with `--alone` does not hide the peers.
- * @param isPartial only the places for which the reports have every name change. The figures of a run with
- * `--rows` join the rows that a table has, if its versions are the same.
  */
-export function filledPage(page: string, reports: readonly Report[], isPartial = false): string {
+export function filledPage(page: string, reports: readonly Report[]): string {
   const ids = new Set(reports.flatMap(({ figures }) => figures.map(({ id }) => id)))
   const all = [...ids].flatMap(id =>
     reports
@@ -35,11 +34,9 @@ export function filledPage(page: string, reports: readonly Report[], isPartial =
     const named = byName.flat()
     const sources = reports.filter(({ figures }) => named.some(each => figures.includes(each)))
     const hasEveryName = byName.every(some => some.length > 0)
-    // A summary names its rows. The names of other tables are questions, of which `--rows` measures only a part.
-    const addsRows =
-      (kind === 'figures' || (kind === 'summary' && !hasEveryName)) && sources.some(({ rows }) => rows !== undefined)
+    const addsRows = kind === 'figures' && sources.some(({ rows }) => rows !== undefined)
     const versions = kind === 'run' ? [] : versionsOf(named)
-    if (addsRows ? !versions.every(line => place.split('\n').includes(line)) : isPartial && !hasEveryName) return place
+    if (addsRows ? !versions.every(line => place.split('\n').includes(line)) : !hasEveryName) return place
     const measured = CONTENTS[kind](named, sources)
     const lines = addsRows ? joinedTables(place.split('\n'), measured) : measured
     return [place.split('\n', 1)[0], '', ...lines, ...versions, '', '<!-- end -->'].join('\n')
@@ -103,13 +100,11 @@ function wrapped([first, ...others]: readonly string[]): string[] {
   return lines
 }
 
-function table(figures: readonly Figure[], ratios?: Column, last?: Column): string[] {
+function table(figures: readonly Figure[], ratios?: Column): string[] {
   if (figures.length === 0) return [NOT_MEASURED]
   const cell = (figure: Figure, { ahead }: Row) =>
     ahead.includes(figure) ? `**${figureText(figure)}**` : figureText(figure)
-  const rows = rowsOf(figures)
-  const added = last && [last.head, ...rows.map(last.text)]
-  const lines = linesOf(cellsOf(rows, cell, ratios).map((cells, at) => (added ? [...cells, added[at]!] : cells)))
+  const lines = linesOf(cellsOf(rowsOf(figures), cell, ratios))
   return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
 }
 
@@ -117,7 +112,6 @@ function summaryTable(figures: readonly Figure[]): string[] {
   return table(
     rowsOf(figures).flatMap(({ own, peers }) => (own ? [{ ...own, who: 'vivarium' }, ...peers] : [])),
     IN_WORDS,
-    SURVIVORS,
   )
 }
 

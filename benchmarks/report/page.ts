@@ -22,8 +22,6 @@ export interface Report {
   /** When the run began, in ISO 8601. */
   readonly at: string
   readonly command: string
-  /** It is of the default run. */
-  readonly isBrief?: boolean
   /** Those of `--rows`. The other rows of their tables were not measured. */
   readonly rows?: readonly string[] | undefined
   readonly figures: readonly Figure[]

@@ -1,4 +1,4 @@
-/** `npm run bench:publish [-- --partial REPORT.json…]`: writes the figures of a run into the pages that show them. */
+/** `npm run bench:publish [-- REPORT.json…]`: writes the figures of a run into the tables that it has measured whole. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -8,7 +8,7 @@ import type { Report } from './page.js'
 
 const PAGES = ['README.md', 'benchmarks/README.md']
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { partial: { type: 'boolean' } } })
+const { positionals } = parseArgs({ allowPositionals: true })
 const files = positionals.length > 0 ? positionals : ['bench-report/report.json']
 const missing = files.find(file => !existsSync(file))
 if (missing !== undefined) {
@@ -16,8 +16,5 @@ if (missing !== undefined) {
   process.exit(2)
 }
 const reports = files.map(file => JSON.parse(readFileSync(file, 'utf8')) as Report)
-// The default run measures only some tables of the page, and each of the others names its own run.
-const isPartial = values.partial || reports.some(({ isBrief }) => isBrief)
-for (const page of PAGES)
-  writeFileSync(join(ROOT, page), filledPage(readFileSync(join(ROOT, page), 'utf8'), reports, isPartial))
+for (const page of PAGES) writeFileSync(join(ROOT, page), filledPage(readFileSync(join(ROOT, page), 'utf8'), reports))
 console.log(`written: ${PAGES.join(', ')}`)

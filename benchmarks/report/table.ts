@@ -5,7 +5,7 @@ import type { Figure } from '../question.js'
 import { median } from '../statistics.js'
 import { type Ratio, type Row, rowsOf, shown } from './comparisons.js'
 
-export const UNSETTLED = '† The CPU time of these servers had not settled within the limit of `--settle`.'
+export const UNSETTLED = '† Its warm-up had not settled within the limit of `--settle`.'
 
 /** The figures of each table: the servers, the client libraries, and each that figures name. */
 export function byTable(figures: readonly Figure[]): Figure[][] {
@@ -28,7 +28,6 @@ export interface Column {
 
 const AS_NUMBERS: Column = { head: 'ratio', text: ({ ratio }) => ratioText(ratio) }
 export const IN_WORDS: Column = { head: 'beside the best other', text: ratioInWords }
-export const SURVIVORS: Column = { head: 'survives a crash of all', text: survivorsInWords }
 
 /** The head and the rows. There is a column for each contestant that has a figure, and one for the ratios. */
 export function cellsOf(
@@ -70,14 +69,6 @@ function ratioInWords({ own, ratio }: Row): string {
   if (factor === 1 || (isAhead && low <= 1 && high >= 1)) return 'about the same'
   const [ahead, behind] = own.unit === 'MiB' ? ['less memory', 'more memory'] : ['faster', 'slower']
   return `${readable(factor)} × ${isAhead ? ahead : behind}`
-}
-
-/** Redis runs without a disk. PostgreSQL frees its locks with their connections, while the holders still work. */
-function survivorsInWords({ figures }: Row): string {
-  const isLock = figures[0]!.id.includes('lock')
-  const losers = figures.map(({ who }) => who).filter(who => who === 'Redis' || (isLock && who === 'PostgreSQL'))
-  const what = isLock ? 'mutual exclusion' : 'every write'
-  return losers.length === 0 ? what : `${what}, except in ${losers.join(' and ')}`
 }
 
 /** One sentence for each figure of a peer that is better than vivarium's. */

@@ -1,14 +1,16 @@
 /** Question: how fast are locks, settings and queues? It reads no `/proc`, so it does not need Linux. */
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { startBucket } from '../../../test/support/stores/bucket.js'
 import { type ContestOptions, inTurns } from '../../contest.js'
 import type { Contestant } from '../../contestants.js'
-import { LOOPBACK, leaderLast, THREE_VOTERS } from '../../ensembles/ensemble.js'
+import { type Ensemble, LOOPBACK, leaderLast, THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { startEtcd } from '../../ensembles/etcd.js'
 import { startPostgres } from '../../ensembles/postgres.js'
 import { startRedis, whyNoRedis } from '../../ensembles/redis.js'
 import { vivariumProgram } from '../../ensembles/vivarium.js'
+import { startZooKeeper } from '../../ensembles/zookeeper.js'
 import { clientVersion, whyNoClients } from '../../peers/clients.js'
 import { removeFolder, temporaryFolder } from '../../processes.js'
 import type { Figure, FreshQuestion } from '../../question.js'
@@ -20,15 +22,16 @@ import { Service } from './service.js'
 
 export type ServiceName = ProductName | 'former'
 
-export const FAR_STORE_MS = 30
+const FAR_STORE_MS = 30
 
 const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   'in-memory': 'writes wait for a store in a directory; a crash of any or all instances loses no write',
-  former: 'the package of --former; with 0.11, a crash of most instances may lose the last 5 s',
+  former: 'as in-memory, with the package of --former',
   'far-store': `as in-memory, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
   'sql-store': 'as in-memory, with the store in a PostgreSQL server of its own',
   'on-disks': 'a crash of any or all instances loses no write',
   bare: 'as in-memory, but a lock is only a create and a delete, without a wait queue or a fence',
+  ZooKeeper: 'three more servers; a crash of any or all loses no write',
   etcd: 'three more servers; a crash of any or all loses no write',
   PostgreSQL: 'one more server; its crash stops all calls and frees every lock, while the holders still work',
   Redis: 'one more server, nothing on disk; its crash stops all calls, and loses every lock, setting and item',
@@ -45,6 +48,7 @@ interface Prepared {
   readonly programs: readonly string[]
   /** The program of its instances, if it is not this build's. */
   readonly instance?: string
+  readonly servers?: Ensemble
   /** Of its servers. */
   pids?(): readonly number[]
   stop?(): PromiseLike<void>
@@ -53,7 +57,6 @@ interface Prepared {
 export const everyday: FreshQuestion = {
   name: 'everyday',
   title: 'How fast are reads, locks, settings and queues in three instances of a service?',
-  byDefault: true,
   askFresh: options => measureServices('everyday', measurements, options),
 }
 
@@ -64,7 +67,7 @@ export function measureServices(
   options: ContestOptions,
 ): Promise<Figure[]> {
   return withServices(
-    [...variants(options, 'on-disks', 'bare'), 'in-memory', 'PostgreSQL'],
+    [...variants(options, 'on-disks', 'bare'), 'in-memory', 'etcd', 'PostgreSQL', 'Redis'],
     options,
     async services => {
       const figures: Figure[] = []
@@ -75,10 +78,10 @@ export function measureServices(
   )
 }
 
-/** The default run leaves these out. */
-export const variants = ({ isBrief }: ContestOptions, ...names: ServiceName[]) => (isBrief ? [] : names)
+/** Only `--full` measures these. */
+export const variants = ({ full }: ContestOptions, ...names: ServiceName[]) => (full ? names : [])
 
-/** Runs a service for each of these products that is installed, and for etcd and Redis, until `ask` has ended. */
+/** Runs a service for each of these products that is installed, until `ask` has ended. */
 export async function withServices(
   names: readonly ServiceName[],
   options: ContestOptions,
@@ -109,15 +112,15 @@ export async function withServices(
     const { program, version } = await formerInstance(options.former, place)
     own.push({ name: 'former', places: [place], programs: [`former is vivarium ${version}`], instance: program })
   }
-  const peers = options.alone ? [] : await startPeers(folder, options, names.includes('PostgreSQL'))
+  const peers = options.alone ? [] : await startPeers(names, folder, options)
   const products = [...own, ...peers.filter(each => typeof each !== 'string')]
   for (const each of peers) if (typeof each === 'string') lineUp?.absent.add(each)
   for (const program of products.flatMap(each => each.programs)) lineUp?.programs.add(program)
   for (const { name } of products) lineUp?.notes.add(`${name}: ${AT_A_CRASH[name]}`)
   const services = new Map<ServiceName, Service>()
   try {
-    for (const { name, places, instance } of products)
-      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, { program: instance }))
+    for (const { name, places, instance: program, servers } of products)
+      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, { program, servers }))
     return await ask(services, who => products.find(({ name }) => name === who)?.pids?.() ?? [])
   } finally {
     for (const service of services.values()) await service[Symbol.asyncDispose]()
@@ -126,45 +129,42 @@ export async function withServices(
   }
 }
 
+/** Each resolves with the reason if its product is left out. */
+const PEERS = {
+  async ZooKeeper(folder, { zookeeper }) {
+    const servers = await startZooKeeper(folder, THREE_VOTERS, LOOPBACK, zookeeper)
+    return withClient('ZooKeeper', servers, 'node-zookeeper-client')
+  },
+  etcd: async (folder, { etcd }) => withClient('etcd', await startEtcd(folder, THREE_VOTERS, LOOPBACK, etcd), 'etcd3'),
+  async PostgreSQL() {
+    const server = await startPostgres()
+    if (typeof server === 'string') return `PostgreSQL is ${server}`
+    const programs = [server.program, clientVersion('pg')]
+    return { name: 'PostgreSQL', places: [server.url], programs, stop: server[Symbol.asyncDispose] }
+  },
+  async Redis() {
+    const server = whyNoRedis()[0] ?? (await startRedis())
+    if (typeof server === 'string') return server
+    const programs = [server.program, ...['redis-semaphore', 'bullmq'].map(clientVersion)]
+    return { name: 'Redis', places: [`${server.port}`], programs, pids: server.pids, stop: server[Symbol.asyncDispose] }
+  },
+} satisfies Record<string, (folder: string, options: ContestOptions) => Promise<Prepared | string>>
+
+async function withClient(name: ServiceName, servers: Ensemble | string, client: string): Promise<Prepared | string> {
+  if (typeof servers === 'string') return `${name} is ${servers}`
+  const programs = [servers.program, clientVersion(client)]
+  return { name, places: await leaderLast(servers), programs, servers, pids: servers.pids, stop: servers.stop }
+}
+
 /** A text is the reason why a peer is left out. */
-async function startPeers(
-  folder: string,
-  options: ContestOptions,
-  withPostgres: boolean,
-): Promise<(Prepared | string)[]> {
+async function startPeers(names: readonly string[], folder: string, options: ContestOptions) {
   if (whyNoClients().length > 0) return whyNoClients()
-  const etcd = await startEtcd(folder, THREE_VOTERS, LOOPBACK, options.etcd)
-  const postgres = withPostgres ? await startPostgres() : undefined
-  const redis = whyNoRedis()[0] ?? (await startRedis())
-  const peers: (Prepared | string | undefined)[] = [
-    typeof etcd === 'string'
-      ? `etcd is ${etcd}`
-      : {
-          name: 'etcd',
-          places: await leaderLast(etcd),
-          programs: [etcd.program, clientVersion('etcd3')],
-          pids: () => etcd.pids(),
-          stop: etcd.stop,
-        },
-    typeof postgres === 'string'
-      ? `PostgreSQL is ${postgres}`
-      : postgres && {
-          name: 'PostgreSQL',
-          places: [postgres.url],
-          programs: [postgres.program, clientVersion('pg')],
-          stop: postgres[Symbol.asyncDispose],
-        },
-    typeof redis === 'string'
-      ? redis
-      : {
-          name: 'Redis',
-          places: [`${redis.port}`],
-          programs: [redis.program, ...['redis-semaphore', 'bullmq'].map(clientVersion)],
-          pids: redis.pids,
-          stop: redis[Symbol.asyncDispose],
-        },
-  ]
-  return peers.filter(each => each !== undefined)
+  const peers: (Prepared | string)[] = []
+  for (const [name, start] of Object.entries(PEERS).filter(([name]) => names.includes(name))) {
+    await mkdir(join(folder, name))
+    peers.push(await start(join(folder, name), options))
+  }
+  return peers
 }
 
 export async function measure(

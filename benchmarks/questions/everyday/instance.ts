@@ -4,7 +4,7 @@ import { Latencies } from '../../../lib/cli/bench/latencies.js'
 import { closedLoop, monotonicMs, openLoop } from '../../../lib/cli/bench/loops.js'
 import type { ownProducts } from './own-products.js'
 import { peerProducts } from './peer-products.js'
-import type { OpenProduct, Shared, UpdateKind } from './product.js'
+import { type OpenProduct, RETRY_MS, type Shared, type UpdateKind } from './product.js'
 
 export type ProductName = keyof typeof ownProducts | keyof typeof peerProducts
 export type Steps = typeof steps
@@ -88,8 +88,26 @@ async function readsBesideLocks(ms: number, readsPerSecond: number, locksPerSeco
   return times.reduce((sum, each) => sum + each) / times.length
 }
 
+/**
+ * Resolves with the time of the first write that succeeds. Each attempt begins without a wait for the earlier ones,
+ * because one that has gone to a dead leader may hang until a timeout.
+ */
+function nextWrite(): Promise<number> {
+  const [key, value] = [`key-${position}-0`, ''.padEnd(100, 'x')]
+  return new Promise(resolve => {
+    const succeeded = (): void => {
+      clearInterval(timer)
+      resolve(monotonicMs())
+    }
+    const attempt = () => product.write!(key, value).then(succeeded, () => {}) // a later attempt makes up for it
+    const timer = setInterval(attempt, RETRY_MS)
+    void attempt()
+  })
+}
+
 const steps = {
   steady,
+  nextWrite,
   readsBesideLocks,
   /** One call is `count` reads, because one is shorter than a look at the clock. Each is awaited. */
   async sharedReads(pace: Pace, count: number) {
@@ -112,7 +130,7 @@ const steps = {
   /** Resolves with the time of the grant. */
   hold: (name: string) => product.lock(name).then(monotonicMs),
   reads: (pace: Pace) => repeat(pace, () => product.read()),
-  updates: (pace: Pace) => repeat(pace, () => product.update()),
+  updates: (pace: Pace) => repeat(pace, () => product.update!()),
   sets: (pace: Pace) => repeat(pace, () => product.set(monotonicMs())),
   /** Of 100 bytes, to one key for each call in flight. */
   writes: (pace: Pace) =>

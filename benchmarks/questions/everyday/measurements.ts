@@ -1,4 +1,4 @@
-/** The measurements of `everyday`, in their order. Single calls come from the second instance, which does not lead. */
+/** The measurements of a service. Single calls come from the second instance, which does not lead. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../ensembles/ensemble.js'
 import { monotonicMs } from '../../machine.js'
@@ -31,9 +31,44 @@ const PAUSE_MS = 20
 const BATCH = 300
 /** The next holder has asked for the lock by then. */
 const QUEUED_MS = 500
+/** The clients of ZooKeeper and etcd renew a session at a third of its timeout. */
+const RENEWAL_MS = 3333
 
 const sum = (values: readonly number[]) => values.reduce((total, each) => total + each, 0)
 
+export const oneWrite: Measurement = {
+  rows: [['write', 'a write of 100 B', 'ms']],
+  run: async (service, ms) => [(await service.ask(1, 'writes', { ms: ms / 2 })).medianMs],
+}
+
+export const writesInFlight: Measurement = {
+  rows: [['write-rate', `writes of 100 B, 3 × ${IN_FLIGHT} in flight`, '/s']],
+  warmSpan: 2,
+  run: async (service, ms) => [(await callsInAll(service, 'writes', ms)).perSecond],
+}
+
+export const read: Measurement = {
+  rows: [['read', 'a read of a value', 'ms']],
+  run: async (service, ms) => [(await service.ask(1, 'reads', { ms: ms / 2 })).medianMs],
+}
+
+export const lockNew: Measurement = {
+  rows: [['lock-new', 'take and release a lock that was never used before', 'ms']],
+  run: async (service, ms) => [(await service.ask(1, 'locks', { ms: ms / 2 })).medianMs],
+}
+
+export const setting: Measurement = {
+  rows: [['setting', 'a changed setting reaches all instances', 'ms']],
+  run: settingMs,
+}
+
+export const killedHolder: Measurement = {
+  rows: [['killed-holder', 'a lock passes on after its holder is killed', 'ms']],
+  once: true,
+  run: killedHolderMs,
+}
+
+/** Those of `everyday`, in their order. */
 export const measurements: readonly Measurement[] = [
   {
     rows: [['lock-cold', `take and release a lock every ${PAUSE_MS} ms, cold`, 'ms']],
@@ -50,10 +85,7 @@ export const measurements: readonly Measurement[] = [
     warmSpan: 5,
     run: async (service, ms) => [(await locksInAll(service, ms)).perSecond],
   },
-  {
-    rows: [['lock-new', 'take and release a lock that was never used before', 'ms']],
-    run: async (service, ms) => [(await service.ask(1, 'locks', { ms: ms / 2 })).medianMs],
-  },
+  lockNew,
   {
     rows: [['lock-same', 'take and release the same lock again', 'ms']],
     run: async (service, ms) => [(await service.ask(1, 'locks', { ms: ms / 2 }, 'report')).medianMs],
@@ -69,10 +101,7 @@ export const measurements: readonly Measurement[] = [
       return [perSecond, longestMs]
     },
   },
-  {
-    rows: [['read', 'a read of a value', 'ms']],
-    run: async (service, ms) => [(await service.ask(1, 'reads', { ms: ms / 2 })).medianMs],
-  },
+  read,
   {
     rows: [
       ['read-busy', `a read without a cache, while the instance takes ${LOCKS_PER_SECOND} locks a second, mean`, 'ms'],
@@ -84,7 +113,7 @@ export const measurements: readonly Measurement[] = [
     },
     run: async (service, ms) => [await service.ask(1, 'readsBesideLocks', ms, READS_PER_SECOND, LOCKS_PER_SECOND)],
   },
-  { rows: [['setting', 'a changed setting reaches all instances', 'ms']], run: settingMs },
+  setting,
   {
     rows: [['queue-rate', `items through a queue, 3 × ${IN_FLIGHT} in flight`, '/s']],
     warmSpan: 4,
@@ -120,7 +149,7 @@ export const measurements: readonly Measurement[] = [
     },
     run: sharedUpdates,
   },
-  { rows: [['killed-holder', 'a lock passes on after its holder is killed', 'ms']], once: true, run: killedHolderMs },
+  killedHolder,
 ]
 
 /** All instances contend for one key. The second row shows whether one of them starves. */
@@ -140,9 +169,16 @@ export const updates: Measurement = {
 /** The names that `--rows` takes. */
 export const ROWS = [...measurements, updates].flatMap(({ rows }) => rows.map(([id]) => id))
 
-/** `cpuMs` is that of all instances for one lock. */
 export async function locksInAll(service: Service, ms: number, inFlight = IN_FLIGHT, name?: string) {
-  const all = await service.askAll('locks', { ms, inFlight }, name)
+  return totalOf(await service.askAll('locks', { ms, inFlight }, name))
+}
+
+export async function callsInAll(service: Service, step: 'reads' | 'locks' | 'writes', ms: number) {
+  return totalOf(await service.askAll(step, { ms, inFlight: IN_FLIGHT }))
+}
+
+/** `cpuMs` is that of all instances for one call. */
+function totalOf(all: readonly Record<'calls' | 'tookMs' | 'longestMs' | 'cpuMs', number>[]) {
   const calls = sum(all.map(each => each.calls))
   return {
     perSecond: (1000 * calls) / Math.max(...all.map(each => each.tookMs)),
@@ -194,9 +230,14 @@ function arrivals(service: Service, count: number): Promise<Arrival[]> {
 }
 
 async function killedHolderMs(service: Service): Promise<number[]> {
-  await service.ask(1, 'hold', 'job')
-  const kill = pause(QUEUED_MS).then(() => service.kill(1))
-  const [grantedAt, killedAt] = await Promise.all([service.ask(2, 'hold', 'job'), kill])
+  const [holder, waiter] = (await service.roles()).followers
+  const name = `job-${service.pids[holder]}`
+  await service.ask(holder, 'hold', name)
+  // A kill just after a renewal would always meet the longest wait.
+  const kill = pause(QUEUED_MS + Math.random() * RENEWAL_MS).then(() => service.kill(holder))
+  const [grantedAt, killedAt] = await Promise.all([service.ask(waiter, 'hold', name), kill])
   if (grantedAt < killedAt) throw new Error('the lock has had two holders')
+  await service.replace(holder)
+  await service.untilComplete()
   return [grantedAt - killedAt]
 }

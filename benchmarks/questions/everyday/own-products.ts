@@ -34,8 +34,14 @@ async function member(variables: Variables) {
   }
   const zk = await start({ env, wait: true })
   const ensemble = () => {
-    const { members, epoch } = zk.peer!.status
-    return { voters: members.filter(({ role }) => role === 'participant').length, epoch }
+    const { members, epoch, role } = zk.peer!.status
+    const voters = members.filter(each => each.role === 'participant')
+    return {
+      voters: voters.length,
+      linked: voters.filter(each => each.connected).length,
+      epoch,
+      leads: role === 'leading',
+    }
   }
   await zk.create('/count', 0, { ifMissing: true })
   const update = () => zk.update('/count', count => count + 1)

@@ -1,15 +1,58 @@
 /** The peers with their usual clients for Node.js. Each takes a lock in one request, and releases it in one. */
+import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { requireClient } from '../../peers/clients.js'
 import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.js'
 import { sharedByHand } from './shared-by-hand.js'
 
-export const peerProducts = { etcd, PostgreSQL: postgres, Redis: redis } satisfies Record<string, OpenProduct>
+export const peerProducts = {
+  ZooKeeper: zookeeper,
+  etcd,
+  PostgreSQL: postgres,
+  Redis: redis,
+} satisfies Record<string, OpenProduct>
+
+/** A lock is one ephemeral znode, which is cheaper than the recipe with a wait queue. */
+async function zookeeper(host: string, changed: Listener): Promise<Product> {
+  const { createClient, CreateMode, Exception } = requireClient('node-zookeeper-client')
+  // By default, the client pauses for up to a second before it connects again.
+  const client = createClient(host, { sessionTimeout: 10_000, spinDelay: RETRY_MS })
+  client.connect()
+  await once(client, 'connected')
+  const call = (name: string) => promisify(client[name].bind(client))
+  const [create, remove, getData, setData] = [call('create'), call('remove'), call('getData'), call('setData')]
+  const isCreated = (path: string, value: string, mode = CreateMode.PERSISTENT): Promise<boolean> =>
+    create(path, Buffer.from(value), mode).then(
+      () => true,
+      (error: { code: number }) => (error.code === Exception.NODE_EXISTS ? false : Promise.reject(error)),
+    )
+  const untilChanged = (path: string) =>
+    new Promise(resolve => client.exists(path, resolve, (_: unknown, stat: unknown) => stat || resolve(undefined)))
+  const follow = async () => changed(Number(await getData('/config', follow)))
+  await isCreated('/config', '0')
+  await follow()
+  const keys = new Set<string>()
+  return {
+    async lock(name) {
+      while (!(await isCreated(`/${name}`, '', CreateMode.EPHEMERAL))) await untilChanged(`/${name}`)
+      return () => remove(`/${name}`)
+    },
+    set: value => setData('/config', Buffer.from(`${value}`)),
+    read: () => getData('/config'),
+    async write(key, value) {
+      if (keys.has(key) || !(await isCreated(`/${key}`, value))) await setData(`/${key}`, Buffer.from(value))
+      keys.add(key)
+    },
+  }
+}
 
 /** All locks share one lease. The client's own `lock()` would grant and revoke one for each. */
 async function etcd(host: string, changed: Listener): Promise<Product> {
   let copy = 0
-  const client = new (requireClient('etcd3').Etcd3)({ hosts: host })
+  // By default, a circuit breaker refuses all calls for 5 s after three errors, which outlasts an election.
+  const { noop } = requireClient('cockatiel')
+  const client = new (requireClient('etcd3').Etcd3)({ hosts: host, faultHandling: { host: () => noop } })
   const lease = await client.lease(10).grant()
   const watcher = await client.watch().key('config').create()
   watcher.on('put', ({ value }: { value: Buffer }) => {

@@ -8,7 +8,7 @@ export interface Product {
   /** Reads the setting from the nearest server, without a cache. */
   read(): Promise<unknown>
   /** Reads a count, adds 1 in the instance, and writes it back. No concurrent update is lost. */
-  update(): Promise<unknown>
+  update?(): Promise<unknown>
   /** Called at most once, and only by the measurements that need it. */
   share?(): Promise<Shared>
   /** Stores a value that no instance listens to. */
@@ -17,8 +17,8 @@ export interface Product {
   close?(): Promise<unknown>
   /** Starts a worker, and resolves with the way to put an item. */
   queue?(handle: Listener, concurrency: number): Promise<(value: number) => Promise<unknown>>
-  /** Of vivarium: the members that vote, and the epoch of their leader. */
-  ensemble?(): { readonly voters: number; readonly epoch: number }
+  /** Of vivarium: the members that vote, those of them that it has a link to or is, and the epoch of their leader. */
+  ensemble?(): { readonly voters: number; readonly linked: number; readonly epoch: number; readonly leads: boolean }
 }
 
 /** The ways to add 1 to a count from many calls at once. */

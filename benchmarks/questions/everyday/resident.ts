@@ -23,32 +23,20 @@ export const REST_ROW = 'rest'
 export const resident: FreshQuestion = {
   name: 'rss',
   title: 'How much resident memory does an instance need, at rest and under a steady load?',
-  byDefault: true,
   askFresh: options =>
     withServices(
       ['in-memory', ...variants(options, 'on-disks'), 'etcd', 'Redis'],
       options,
       async (services, serverPids) => {
-        const bare = bareMiB()
         const figures: Figure[] = []
         await pause(REST_MS)
         const measure = async ([who, service]: readonly [ServiceName, Service]): Promise<void> => {
-          const add = (id: string, when: string, memoryOf: (pid: number) => Memory): void => {
-            for (const { kind, suffix, name } of KINDS) {
-              const row = (rowId: string, what: string, mib: number): Figure => {
-                return { id: rowId + suffix, table: 'resident', what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
-              }
-              const instances = service.pids.map(pid => memoryOf(pid)[kind] - bare[kind])
-              const servers = serverPids(who).map(pid => memoryOf(pid)[kind])
-              const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
-              figures.push(
-                row(id, `${name} of one instance, ${when}`, Math.max(...instances)),
-                row(`${id}-all`, `total ${name} of three instances and any separate servers, ${when}`, all),
-              )
-            }
-          }
+          const add = (id: string, when: string, memoryOf?: (pid: number) => Memory) =>
+            figures.push(
+              ...memoryFigures({ table: 'resident', id, when, who }, service.pids, serverPids(who), memoryOf),
+            )
           options.progress(`rss · ${who}`)
-          add('resident-rest', 'at rest', memoryMiB)
+          add('resident-rest', 'at rest')
           if (options.rows !== undefined) return
           const pids = [...service.pids, ...serverPids(who)]
           const peaks = await peaksDuring(pids, () => steadyLoad(service, loadOf(options)))
@@ -61,6 +49,27 @@ export const resident: FreshQuestion = {
         return figures
       },
     ),
+}
+
+/** The largest instance beyond an empty Node.js process, and the sum of such instances and of the whole servers. */
+export function memoryFigures(
+  { table, id, when, who }: { table: string; id: string; when: string; who: ServiceName },
+  instancePids: readonly number[],
+  serverPids: readonly number[],
+  memoryOf: (pid: number) => Memory = memoryMiB,
+): Figure[] {
+  const bare = bareMiB()
+  return KINDS.flatMap(({ kind, suffix, name }) => {
+    const row = (rowId: string, what: string, mib: number): Figure => {
+      return { id: rowId + suffix, table, what, who, unit: 'MiB', better: 'lower', rounds: [mib] }
+    }
+    const instances = instancePids.map(pid => memoryOf(pid)[kind] - bare[kind])
+    const all = [...instances, ...serverPids.map(pid => memoryOf(pid)[kind])].reduce((sum, mib) => sum + mib)
+    return [
+      row(id, `${name} of one instance, ${when}`, Math.max(...instances)),
+      row(`${id}-all`, `total ${name} of three instances and any separate servers, ${when}`, all),
+    ]
+  })
 }
 
 /** A hundred times `--seconds`, up to the length of `LOAD`. */

@@ -1,7 +1,7 @@
-/** Three instances of a service that uses one product. With vivarium, the first one leads. */
+/** Three instances of a service that uses one product. With vivarium, the first one leads until a fault. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { ended, eventually } from '../../ensembles/ensemble.js'
+import { type Ensemble, ended, eventually } from '../../ensembles/ensemble.js'
 import { OWN_GROUP, owned } from '../../processes.js'
 import type { ProductName, Steps } from './instance.js'
 
@@ -15,16 +15,22 @@ interface Launch {
   readonly node?: string
   /** For Node.js. */
   readonly flags?: readonly string[]
+  /** Those of ZooKeeper or etcd. Each is the place of one instance. */
+  readonly servers?: Ensemble | undefined
 }
 
 type Result<Step extends keyof Steps> = Awaited<ReturnType<Steps[Step]>>
 
 export class Service implements AsyncDisposable {
+  readonly servers: Ensemble | undefined
+  readonly #places: readonly string[]
   readonly #children: ChildProcess[] = []
   readonly #fork: (instance: number) => ChildProcess
 
   private constructor(product: ProductName, places: readonly string[], launch: Launch) {
     const { program = PROGRAM, node: execPath = process.execPath, flags = [] } = launch
+    this.servers = launch.servers
+    this.#places = places
     this.#fork = instance => {
       const args = [product, places[instance % places.length]!, `${instance}`]
       return owned(fork(program, args, { ...OWN_GROUP, execPath, execArgv: [...flags], serialization: 'advanced' }))
@@ -38,9 +44,42 @@ export class Service implements AsyncDisposable {
   static async start(product: ProductName, places: readonly string[], launch: Launch = {}): Promise<Service> {
     const service = new Service(product, places, launch)
     for (let index = 0; index < INSTANCES; index++) await service.#start(index)
-    const isComplete = ({ voters } = { voters: INSTANCES }) => voters === INSTANCES || undefined
-    await eventually(() => service.ask(0, 'ensemble').then(isComplete))
+    await service.untilComplete()
     return service
+  }
+
+  /** With vivarium, resolves when the instances are the only voters, and are linked. */
+  async untilComplete(): Promise<void> {
+    const isComplete = ({ voters, linked } = { voters: INSTANCES, linked: INSTANCES }) =>
+      voters === INSTANCES && linked === INSTANCES
+    await eventually(async () => (await this.askAll('ensemble')).every(isComplete) || undefined)
+  }
+
+  /** The instance whose member or server leads, and the others. Beside a single server, the first one counts as such. */
+  async roles(): Promise<{ leader: number; followers: [number, number] }> {
+    const leader = await eventually(async () => {
+      if (this.servers !== undefined) return this.#places.indexOf(this.servers.hosts[await this.servers.leader()]!)
+      const found = (await this.askAll('ensemble')).findIndex(each => each?.leads ?? true)
+      return found < 0 ? undefined : found
+    })
+    return { leader, followers: [(leader + 1) % INSTANCES, (leader + 2) % INSTANCES] }
+  }
+
+  /** Kills an instance together with its server, if it has one. Resolves as `kill` does. */
+  async killMember(instance: number): Promise<number> {
+    const [server, own] = await Promise.all([this.servers?.kill(this.#serverOf(instance)), this.kill(instance)])
+    return server ?? own
+  }
+
+  /** Undoes `killMember`. */
+  async restartMember(instance: number): Promise<void> {
+    await this.servers?.restart(this.#serverOf(instance))
+    await this.#start(instance)
+    await this.untilComplete()
+  }
+
+  #serverOf(instance: number): number {
+    return this.servers!.hosts.indexOf(this.#places[instance]!)
   }
 
   get pids(): number[] {
@@ -73,9 +112,9 @@ export class Service implements AsyncDisposable {
     return Promise.all(this.#children.map((_, instance) => this.ask(instance, step, ...given)))
   }
 
-  /** 0 for another product than vivarium. */
+  /** 0 for a single server. */
   async epoch(): Promise<number> {
-    return (await this.ask(0, 'ensemble'))?.epoch ?? 0
+    return this.servers?.epoch() ?? (await this.ask(0, 'ensemble'))?.epoch ?? 0
   }
 
   /** Sends SIGKILL. Resolves with the time of the signal, in ms of the monotonic clock. */

@@ -24,7 +24,6 @@ const SHOWN = { beforeMs: 500, afterMs: 2500, stepMs: 50 }
 export const failover: Question = {
   name: 'failover',
   title: 'How long does an ensemble take no write when its leader fails, and how many leases are lost?',
-  byDefault: true,
   async ask(contest) {
     const figures = [
       ...(await measure('failover-killed', 'killed leader', what => runTrials(contest, what, kill))),

@@ -17,7 +17,6 @@ const PROGRAM = fileURLToPath(new URL('./round-trip-program.js', import.meta.url
 export const roundTrip: FreshQuestion = {
   name: 'round-trip',
   title: 'How fast are reads, locks, settings, updates and queues at a round trip of 2 ms?',
-  byDefault: true,
   absent: () => [whyNot()].flatMap(why => (why === undefined ? [] : `the round trip of 2 ms is left out: ${why}`)),
   async askFresh({ progress, elections, lineUp, ...options }) {
     if (whyNot() !== undefined) return []

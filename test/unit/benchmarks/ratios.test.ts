@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import type { Figure } from '../../../benchmarks/question.js'
 import { rowsOf } from '../../../benchmarks/report/comparisons.js'
@@ -77,7 +76,7 @@ describe('a page with places for figures', () => {
   it('says in a summary which way each ratio goes, and claims no lead that a round lacks', () => {
     const words = (rounds: number[], more: Partial<Figure> = {}) => {
       const both = reportOf(figure('in-memory', rounds, more), figure('etcd', [100], more))
-      return /([^|]*)\|[^|]* \|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
+      return /([^|]*)\|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
     }
     const memory = { better: 'lower', unit: 'MiB' } as const
     expect([words([700]), words([6])]).to.eql(['7 × faster', '17 × slower'])
@@ -87,15 +86,9 @@ describe('a page with places for figures', () => {
     expect(words([40, 50, 110])).to.equal('2 × slower')
   })
 
-  it('keeps no figure of an earlier run', () => {
-    expect(filledPage(filledPage(page, [report]), [reportOf()])).to.equal(
-      page.replace('old', '\nNot measured in this run.\n'),
-    )
-  })
-
   it('keeps the places that a partial report lacks', () => {
     const other = '<!-- figures: writes bus -->\nold\n<!-- end -->\n<!-- run: bus -->\nold\n<!-- end -->\n'
-    expect(filledPage(page + other, [report], true)).to.equal(filledPage(page, [report]) + other)
+    expect(filledPage(page + other, [report])).to.equal(filledPage(page, [report]) + other)
   })
 
   it('adds or replaces the rows of a run with --rows, and keeps the others', () => {
@@ -104,7 +97,7 @@ describe('a page with places for figures', () => {
       rows: ['new'],
     })
     const before = filledPage(page, [report])
-    const after = filledPage(filledPage(before, [later(1)], true), [later(2)], true)
+    const after = filledPage(filledPage(before, [later(1)]), [later(2)])
     expect(after).to.equal(before.replace('|\n\n', '|\n| new (/s) | – | 2 | – |\n\n'))
   })
 
@@ -120,29 +113,21 @@ describe('a page with places for figures', () => {
     const writes = reportOf(figure('vivarium', [7], { question: 'writes' }))
 
     it('names the release and the Node.js of each', () => {
-      expect(versionsIn(filledPage(before, [on('24.1.0', '0.10.0', writes)], true))).to.eql([NEW, OLD, OLD])
+      expect(versionsIn(filledPage(before, [on('24.1.0', '0.10.0', writes)]))).to.eql([NEW, OLD, OLD])
     })
 
     it('adds rows only to a table of the same versions', () => {
       const rows = { ...writes, rows: ['set'] }
-      expect(filledPage(before, [on('24.1.0', '0.9.0', rows)], true)).to.equal(before)
-      const joined = filledPage(before, [on('20.1.0', '0.9.0', rows)], true)
+      expect(filledPage(before, [on('24.1.0', '0.9.0', rows)])).to.equal(before)
+      const joined = filledPage(before, [on('20.1.0', '0.9.0', rows)])
       expect(joined).to.include('| set of 100 bytes (/s) | 7 |')
       expect(versionsIn(joined)).to.eql([OLD, OLD, OLD])
     })
 
     it('replaces a summary of other versions once all its rows are measured', () => {
       const rows = on('24.1.0', '0.10.0', { ...report, rows: ['set', 'get'] })
-      expect(versionsIn(filledPage(before, [rows], true))).to.eql([OLD, OLD, NEW])
+      expect(versionsIn(filledPage(before, [rows]))).to.eql([OLD, OLD, NEW])
     })
-  })
-
-  it('has ten rows in the README, whose run the benchmarks name', () => {
-    const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
-    const [, names, table] = /^<!-- summary: (.*) -->$([\s\S]*?)^<!-- end -->/m.exec(read('README.md'))!
-    expect(names!.split(' ')).to.have.length(10)
-    expect(table!.match(/^\| \w/gm)).to.have.length(10)
-    expect(read('benchmarks/README.md')).to.include(`<!-- run: ${names} -->`)
   })
 
   it('keeps a program that the tests of the manual run', () => {
@@ -191,8 +176,7 @@ describe('a page with places for figures', () => {
     const lock = (who: Figure['who'], value: number) => figure(who, [value], { id: 'lock', what: 'locks' })
     const locks = reportOf(lock('in-memory', 10), lock('bare', 90), lock('Redis', 50))
     expect(filledPage('<!-- summary: lock -->\n<!-- end -->', [locks])).to.include(
-      '| | vivarium | Redis | beside the best other | survives a crash of all |\n| --- | --- | --- | --- | --- |\n' +
-        '| locks (/s) | 10 | **50** | 5 × slower | mutual exclusion, except in Redis |',
+      '| | vivarium | Redis | beside the best other |\n| --- | --- | --- | --- |\n| locks (/s) | 10 | **50** | 5 × slower |',
     )
   })
 })
