@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { lossesOf, withLosses } from '../../../../lib/fleet/store/losses.js'
+import { lossesOf, withKept, withLosses } from '../../../../lib/fleet/store/losses.js'
 import { decodeRecord, encodeRecord, type RecordContent } from '../../../../lib/fleet/store/record.js'
 import { successorOf } from '../../../../lib/model/members/lineage.js'
 import { LOSSES_MAX, mayBeLost } from '../../../../lib/model/messages/durability.js'
@@ -45,6 +45,14 @@ describe('the losses in a record', () => {
   it('stay as they are if their ensemble writes over a record that was rolled back', () => {
     const record = restore(restore())
     expect(withLosses({ ...record, losses: undefined }, record, 2000)).to.deep.equal(record)
+  })
+
+  it('leave out the writes that the backup has gained during the restore, also after a rollback', () => {
+    const record = restore(restore())
+    const grown = withLosses(withKept(record, zxid(11, 8)), record, 2000)
+    expect([isLost(grown, 11, 8), isLost(grown, 11, 9)]).to.deep.equal([false, true])
+    expect(withLosses(grown, record, 3000).losses).to.deep.equal(grown.losses)
+    expect(withLosses(record, grown, 3000).losses).to.deep.equal(grown.losses)
   })
 
   it('are bounded, and still cover the oldest loss', () => {

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 import { Replica } from '../../../../lib/core/replica.js'
 import { baseBytes, changesBytes, mergeLayers } from '../../../../lib/fleet/store/uploads/backup-layers.js'
 import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.js'
+import { planRound, type RoundFacts, type RoundPlan } from '../../../../lib/fleet/store/uploads/round-plan.js'
 import {
   isBaseDue,
   planUpload,
@@ -15,6 +16,19 @@ import { type Zxid, zxid } from '../../../../lib/model/zxid.js'
 import { chunksOf } from '../../../../lib/storage/snapshot-chunks.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { refused } from '../../../support/refusal.js'
+
+describe('planRound', () => {
+  const usual = { isAwaited: false, pacedMs: 0, pauseMs: 600, backupAgeMs: 100, indexAgeMs: 100, isBehind: true }
+  const rows: [string, Partial<RoundFacts>, RoundPlan][] = [
+    ['uploads without a read of a recent index', {}, 'upload'],
+    ['reads an old index first', { indexAgeMs: 1200 }, 'read'],
+    ['reads the index of a backup that is complete', { isBehind: false }, 'read'],
+    ['lets a caller wait for the pace', { isAwaited: true, pacedMs: 900, backupAgeMs: 600 }, { waitMs: 900 }],
+    ['waits for the pace no longer than the pause', { pacedMs: 900 }, { waitMs: 500 }],
+    ['sends small changes after the pause, whatever the pace', { pacedMs: 900, backupAgeMs: 600 }, 'inline'],
+  ]
+  for (const [name, facts, plan] of rows) it(name, () => expect(planRound({ ...usual, ...facts })).to.eql(plan))
+})
 
 describe('planUpload', () => {
   const usual = { allowsBase: true, limits: { maxBytes: 64e6, inlineBytesMax: 128e3 } }

@@ -71,4 +71,43 @@ export const falseReports: Story[] = [
     reportFalsely(fleet, former)
     await replace(fleet, former)
   }),
+  {
+    name: 'A20: a token may be a false report, so its recovery shuts out the former leader before it serves',
+    setting: { proof: 'none', storeMs: 40 },
+    async play(fleet) {
+      await fleet.begin(3)
+      fleet.application.isIdle = true
+      await fleet.pass(2 * BACKUP_MS)
+      const [survivor, other] = fleet.followers
+      for (const each of [fleet.leader, other!]) each.kill()
+      await fleet.until('A20', () => survivor!.token === undefined && 'the survivor names no token')
+      const { written } = fleet.store
+      const { length } = written
+      fleet.add(1, { recover: survivor!.token })
+      await fleet.until('A20', () => !survivor!.leads && 'the survivor does not lead')
+      const names = written.slice(length).flatMap(({ machine, name }) => (machine === survivor!.machine ? name : []))
+      fleet.check('A20', `${names.slice(0, 2)}` !== 'record,backup' && `its first writes are [${names}]`)
+    },
+  },
+  {
+    name: 'A20: after a false report, a restore stops if it cannot read what the backup has gained',
+    setting: { hasJournal: true, storeMs: 4 },
+    async play(fleet) {
+      const [former] = await fleet.begin(1)
+      const successor = fleet.prepare()
+      fleet.cutOff(former!)
+      writeFromTheRecordOn(fleet, successor, former!)
+      reportFalsely(fleet, [former!])
+      const { written, objects, maxBytes } = fleet.store
+      const hasWritten = (name: string) =>
+        written.some(call => call.machine === successor.machine && call.name === name)
+      successor.start()
+      await fleet.ends(() => !hasWritten('backup') && 'the successor has not taken the index', 20_000, 1)
+      former!.kill()
+      const [journal] = [...objects].find(([, { data }]) => data.length > maxBytes / 2)!
+      objects.delete(journal)
+      await fleet.until('A20', () => successor.token === undefined && 'the successor names no token')
+      fleet.check('A20', fleet.writes.ensembles.length > 1 && 'the successor has served')
+    },
+  },
 ]
