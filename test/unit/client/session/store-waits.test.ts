@@ -62,6 +62,14 @@ describe('the waits of a client for the store', () => {
     assert.deepEqual(ends, ['CONNECTION_LOSS'])
   })
 
+  it('ask at once after the event of a later epoch', () => {
+    const { reconnector, waits, polls, wait } = scripted()
+    wait(zxid(1, 5))
+    reconnector.lastZxidSeen = zxid(2, 1)
+    waits.told(zxid(2, 1))
+    assert.equal(polls.length, 1)
+  })
+
   it('end by a poll after an election that has lost nothing', async () => {
     const { ends, wait, report } = scripted()
     wait(zxid(1, 5))
