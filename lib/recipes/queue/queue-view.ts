@@ -70,7 +70,7 @@ export class QueueView {
   /** The records whose item is gone, until they are being deleted. */
   readonly orphans: Set<string>
   readonly #keys: Set<string>
-  /** By hash. A key has several items only after a put on one that kazoo or release 0.11 was holding. */
+  /** By hash. A key has several items only after a put on one that kazoo was holding. */
   readonly #itemsOfKeys = new Map<string, Set<string>>()
   /** The keys with no item or several, until they are being swept. */
   readonly untidyKeys = new Set<string>()
