@@ -28,8 +28,8 @@ export interface CountedZnode {
 }
 
 /**
- * No Stat shows that a znode has a TTL. So a counter with a `ttl` has one leading zero, which kazoo and 0.11
- * ignore. Throws BAD_ARGUMENTS if a counter without `ttl` finds it, because the leader would delete its additions.
+ * No Stat shows that a znode has a TTL. So a counter with a `ttl` has one leading zero, which kazoo ignores.
+ * Throws BAD_ARGUMENTS if a counter without `ttl` finds it, because the leader would delete its additions.
  */
 export function checkTtlMark({ path, ttl }: CountedZnode, value: number | undefined, { dataLength }: Stat): void {
   if (ttl !== undefined || value === undefined || dataLength !== `${value}`.length + 1) return

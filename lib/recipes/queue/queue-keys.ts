@@ -3,7 +3,7 @@
  * - No two items get the same name. So a step on a pointer cannot hit a later item of the key.
  * - A put on a running item overwrites its value, and writes the next run into the pointer. The taker ends the item
  *   only at the pointer's version of its claim. Otherwise it, or the taker after a crash, queues the next run.
- * - kazoo and release 0.11 would delete that value unseen. So if they hold the item, a put creates another one.
+ * - kazoo would delete that value unseen. So if it holds the item, a put creates another one.
  * - An item without its pointer is outdated. A taker removes it, and does not run it.
  */
 import { createHash } from 'node:crypto'

@@ -27,7 +27,6 @@ export async function moveKeys(target: TokenStore, parent: string, prefix: strin
       const keys = await childrenOf(folder)
       await Promise.all(keys.map(key => moveKey(target, joinPath(folder, key), match[1] !== undefined)))
     }
-    // A process of 0.11 may have added a key. The next start moves that.
     for (const empty of [...folders.map(folder => folder.path), root, path])
       await target.retrying(() => except(['NOT_EMPTY', 'NO_NODE'], zk.delete(empty)))
   }

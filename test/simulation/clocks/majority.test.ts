@@ -233,7 +233,7 @@ describe('the time of a member', function () {
       expect(errors()).to.deep.equal([0, 3600, -3600])
     })
 
-    it('does not count a member of 0.9, which ignores the frames', async () => {
+    it('does not count a member that answers no frame', async () => {
       await begin([0, 0, HOUR])
       for (const peer of script.peers) peer.crash(false)
       await script.of(script.peer(1).start())

@@ -32,7 +32,7 @@ export function assess(members: readonly MemberState[], ensemble: string): Asses
   if (serving !== undefined) return `member ${serving.id} serves, so the ensemble has a quorum`
   const unknown = members.find(({ copy }) => copy === undefined)
   if (unknown !== undefined)
-    return `member ${unknown.id} may have the best copy, but has a fixed list or an earlier release: change or stop it`
+    return `member ${unknown.id} may have the best copy, but has a fixed list: change or stop it`
   const all = members as readonly Survivor[]
   const led = all.find(({ copy }) => copy.role !== 'looking')
   if (led !== undefined) return `member ${led.id} has a leader`

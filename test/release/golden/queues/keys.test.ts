@@ -35,7 +35,7 @@ describe("the znodes of a queue's keys", () => {
       expect(await made.zk.getChildren('/jobs/keys')).to.deep.equal([])
     })
 
-  // A taker of release 0.11 leaves the lock without data.
+  // Release 0.11 has left the lock without data.
   for (const lock of [DELAY, undefined])
     it(`name a delay, with ${lock === undefined ? 'no data' : 'its name'} in the lock`, async () => {
       await using made = await queueWith({
