@@ -102,8 +102,8 @@ export interface InspectedMember {
   readonly links: readonly InspectedLink[]
   /** Oldest first. */
   readonly roles: readonly RoleChange[]
-  /** Those that this member has seen in the last day. Release 0.11 omits them. */
-  readonly crashes?: readonly Crash[] | undefined
+  /** Those that this member has seen in the last day. */
+  readonly crashes: readonly Crash[]
 }
 
 export interface InspectedSession {

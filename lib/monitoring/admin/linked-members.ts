@@ -45,7 +45,7 @@ export class LinkedMembers {
       this.#roles.set(report.id, withEarlier(this.#roles.get(report.id), roles))
       this.#hosts.set(report.id, report.host)
     }
-    const crashed = new Set(answers.flatMap(({ report }) => report?.crashes?.map(({ id }) => id) ?? []))
+    const crashed = new Set(answers.flatMap(({ report }) => report?.crashes.map(({ id }) => id) ?? []))
     for (const id of new Set([...this.#roles.keys(), ...crashed])) {
       const [roles = [], at] = [this.#roles.get(id), answers.findIndex(answer => answer.id === id)]
       if (answers[at]?.report !== undefined) answers[at] = { ...answers[at], roles }

@@ -128,7 +128,7 @@ class PeerSource implements Source {
       const { id, ensemble, state, role, epoch, applied, members } = status
       return {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: formatId(applied) },
-        ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
+        ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles, crashes: [] },
         ...{ host: hostname(), release: RELEASE, causes, safeToStop },
         links: members.map(({ id, address, role, connected, linkNeeded, service }) => ({
           id,
