@@ -1,5 +1,16 @@
 /** `start()` without variables, in real processes that are no tests. Needs a build. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { connect } from '../../../lib/index.js'
@@ -16,6 +27,7 @@ const zk = await start(JSON.parse(process.env.OPTIONS ?? '{}'))
 const count = await sharedValue(zk, '/count', { initial: 0 })
 console.log('count: ' + (await count.update(n => n + 1)))
 if (process.argv[2] !== 'stay') await zk.close()
+process.on('SIGUSR2', () => zk.set('/count', 0).then(() => console.log('set: done'), ({ code }) => console.log('set: ' + code)))
 `
 
 describe('start() without variables', function () {
@@ -112,7 +124,7 @@ describe('start() without variables', function () {
 
   it('stays in memory in tests and builds, also in a pod', async () => {
     const pod = { KUBERNETES_SERVICE_HOST: '127.0.0.1', NODE_ENV: 'production' }
-    // In turn, because eight starts at once would stall each other, and say so.
+    // In turn, because so many starts at once would stall each other, and say so.
     const outputs = [
       await once({ VIVARIUM_DATA_DIR: ':memory:' }),
       await once({ ...pod, OPTIONS: '{"env":{}}' }),
@@ -120,10 +132,72 @@ describe('start() without variables', function () {
       await once({ NODE_ENV: 'test', OPTIONS: '{"env":{"VIVARIUM_LOG_LEVEL":"error"}}' }),
       await once({ ...pod, NODE_TEST_CONTEXT: 'child' }),
       await once({ ...pod, VITEST: 'true' }),
+      await once({ ...pod, SVELTEKIT_FORK: 'true' }),
+      await once({ PLAYWRIGHT_TEST: '1' }),
+      await once({ TEST_WORKER_INDEX: '0' }),
+      await once({}, '--import=node:test'),
+      await once({}, '--import=data:text/javascript,process.argv[1]="/shop/node_modules/.bin/mocha"'),
       await once({ ...pod, NEXT_PHASE: 'phase-production-build' }),
       await once(pod, '--import=data:text/javascript,globalThis.describe=()=>{}'),
     ]
     expect([new Set(outputs), readdirSync(cwd)]).to.deep.equal([new Set(['count: 1']), []])
+  })
+
+  it('is refused in production although it has loaded node:test, or runs under Playwright', async () => {
+    const outputs = [
+      once({ NODE_ENV: 'production' }, '--import=node:test'),
+      once({ DYNO: 'web.1', PLAYWRIGHT_TEST: '1' }),
+    ]
+    for (const output of await Promise.all(outputs)) expect(output).to.match(/BAD_OPTIONS.*VIVARIUM_STORE=/)
+  })
+
+  it('refuses writes once the folder of the project is gone, and does not make it again', async () => {
+    const running = stay()
+    await countOf(running)
+    running.signal('SIGSTOP')
+    rmSync(cwd, { recursive: true })
+    running.signal('SIGCONT')
+    await running.line(/writes are refused \(STORAGE_LOW\)/)
+    running.signal('SIGUSR2')
+    expect((await running.line(/^set: (.*)/))[1]).to.equal('STORAGE_LOW')
+    running.signal('SIGSTOP')
+    expect(existsSync(cwd)).to.equal(false)
+  })
+
+  it('refuses a process in another network while the fleet runs, and gives it the data afterwards', async function () {
+    const unshare = [...(process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']), '--net']
+    const { error, status, stderr } = spawnSync('unshare', [...unshare, 'ip', 'link', 'set', 'lo', 'up'])
+    if (status !== 0) {
+      console.log(`      skipped: no network namespace can be made here: ${error?.message ?? stderr}`)
+      return this.skip()
+    }
+    const apart = () => {
+      const words = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh', process.execPath, join(project, 'count.mjs')]
+      const { PATH } = process.env
+      programs.push(new RunningProgram('unshare', [...unshare, ...words], { cwd, spawnOptions: { env: { PATH } } }))
+      return outputOf(programs.at(-1)!)
+    }
+    const running = stay()
+    await countOf(running)
+    expect(await apart()).to.match(/BAD_OPTIONS.*another container or network.*VIVARIUM_STORE.*VIVARIUM_ENSEMBLE/)
+    await running.kill()
+    expect(await apart()).to.include('count: 2')
+  })
+
+  it('makes a new secret if only a lock is left, as after a kill that follows git clean', async () => {
+    mkdirSync(join(cwd, '.vivarium/store/vivarium.processes'), { recursive: true })
+    expect(await once()).to.equal('count: 1')
+  })
+
+  it('takes the token that its store offers', async () => {
+    await once()
+    const record = join(cwd, '.vivarium/store/record.object')
+    for (const name of readdirSync(record))
+      writeFileSync(join(record, name), readFileSync(join(record, name)).subarray(0, -1))
+    const waiting = node([join(project, 'count.mjs')], { VIVARIUM_LOG_LEVEL: 'info' })
+    const [, VIVARIUM_RECOVER] = await waiting.line(/VIVARIUM_RECOVER=(\S+)/)
+    await waiting.kill()
+    expect(await once({ VIVARIUM_RECOVER })).to.include('count: 2')
   })
 
   it('is refused in production before it makes the folder, until it has a directory and is meant to be alone', async () => {
