@@ -40,6 +40,32 @@ describe('the refusal of a store on no volume', () => {
     ).to.equal(undefined)
   })
 
+  it('stays on a volume that each replica has for itself', () => {
+    const id = 'c4'.repeat(32)
+    const on = (source: string) =>
+      refusal(
+        { VIVARIUM_STORE: `file://${tmpdir()}/shop` },
+        {
+          mounts: () => `${mountsAt('/').mounts()}31 30 8:1 ${source} ${tmpdir()} rw - ext4 /dev/sda1 rw\n`,
+        },
+      )
+    for (const source of [
+      `/var/lib/docker/volumes/${id}/_data`,
+      `/var/lib/containers/storage/volumes/${id}/_data`,
+      `/var/lib/containerd/io.containerd.grpc.v1.cri/containers/${id}/volumes/${id}`,
+    ])
+      expect(on(source)).to.include('is on an anonymous volume').and.include('Mount one named volume')
+    expect(on('/var/lib/kubelet/pods/0f3c/volumes/kubernetes.io~empty-dir/store')).to.include('is on an emptyDir')
+    // A named volume, also one of a daemon that runs in a container, and a persistent volume.
+    for (const source of [
+      '/var/lib/docker/volumes/shop_store/_data',
+      `/var/lib/docker/volumes/${id}/_data/volumes/shop_store/_data`,
+      '/var/lib/kubelet/pods/0f3c/volumes/kubernetes.io~empty-dir/dind/volumes/shop_store/_data',
+      '/opt/local-path-provisioner/pvc-0f3c_shop_store',
+    ])
+      expect(on(source)).to.equal(undefined)
+  })
+
   it('is absent outside a container, and for other stores', () => {
     expect(refusal({}, { isInContainer: () => false })).to.equal(undefined)
     expect(refusal({ VIVARIUM_STORE: 'kubernetes://shop' })).to.equal(undefined)
