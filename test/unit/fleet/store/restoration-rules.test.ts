@@ -1,5 +1,7 @@
 import { expect } from 'chai'
 import { type RestorationFacts, restorationStep } from '../../../../lib/fleet/store/restoration-rules.js'
+import { ZERO } from '../../../../lib/model/zxid.js'
+import type { StoredBackup } from '../../../../lib/store/stored-backups.js'
 
 describe('an instance that finds the store empty', () => {
   const empty = { found: {}, backup: undefined, hasMove: false, hasData: false, mayBegin: true, recover: undefined }
@@ -17,4 +19,25 @@ describe('an instance that finds the store empty', () => {
     for (const mayBegin of [true, false])
       expect(step({ hasFleetHere: true, sharedEmptyMs: 1e9, mayBegin })).to.equal('store-waits')
   })
+})
+
+describe('an instance that finds a part of the objects', () => {
+  const base = { hasMove: false, hasData: false, mayBegin: true, recover: undefined, emptyMs: 1e9 }
+  const backup = { zxid: ZERO } as StoredBackup
+  const recordWith = (fields: object) => ({ version: '1', record: { list: { members: [] }, ...fields } as never })
+  const steps = (isDeserted: boolean) =>
+    [
+      { found: {}, backup },
+      { found: recordWith({ hasBackup: true }), backup: undefined },
+      { found: recordWith({ retired: true }), backup },
+      { found: { version: 'damaged' }, backup },
+    ]
+      .map(facts => restorationStep({ ...base, ...facts, isDeserted }))
+      .map(step => (typeof step === 'string' ? step : step.code))
+
+  it('waits for a member or an operator', () =>
+    expect(steps(false)).to.eql(['store-damaged', 'store-damaged', 'store-conflict', 'store-damaged']))
+
+  it('goes on from them in a default folder that no member uses, unless one is damaged', () =>
+    expect(steps(true)).to.eql(['begin', 'replace', 'replace', 'store-damaged']))
 })

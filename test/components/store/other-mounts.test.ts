@@ -1,0 +1,143 @@
+/** The end of a process whose lock is on another mount, or has been deleted. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { FolderProcesses } from '../../../lib/store/file/default-store.js'
+import { FileProcesses, PROCESSES } from '../../../lib/store/file/file-processes.js'
+import { SILENT_MS } from '../../../lib/store/file/life-signs.js'
+import { placeOf } from '../../../lib/store/file/process-place.js'
+import { refused } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
+
+const ID = '042-0123456789abcdef'
+const UUID = '7d1f3c52-9a4e-4b0d-8c6f-2e5a1b9d0c47'
+
+describe('a process whose lock cannot be seen', function () {
+  this.timeout(20_000)
+  let store: string
+  let now: number
+  let runsHere: boolean
+  let processes: FileProcesses
+  let folder: FolderProcesses
+  const inLock = (...names: string[]) => join(store, PROCESSES, ID, ...names)
+  const answer = () => rmSync(inLock('asked'))
+  beforeEach(() => {
+    ;[store, now, runsHere] = [testFolder(), 0, false]
+    processes = new FileProcesses(join(store, PROCESSES), { now: () => now })
+    folder = new FolderProcesses(store, { isOnThisHost: async () => runsHere }, () => now)
+  })
+
+  /** A lock that looks free. */
+  function lockAt(place: string, inode?: number): void {
+    mkdirSync(inLock('lock'), { recursive: true })
+    writeFileSync(inLock('lock/held'), '')
+    writeFileSync(
+      inLock('inode'),
+      `${inode ?? statSync(inLock('lock/held'), { bigint: true }).ino} ${UUID} ${place}`.trim(),
+    )
+  }
+
+  it('runs while it answers, and has ended after a silence', async () => {
+    lockAt('other other')
+    for (let round = 0; round < 3; round++, now += SILENT_MS) {
+      expect(await processes.stateOf(ID)).to.equal('running')
+      answer()
+    }
+    await processes.stateOf(ID)
+    now += SILENT_MS - 1
+    expect(await processes.stateOf(ID)).to.equal('running')
+    now += 1
+    expect(await processes.stateOf(ID)).to.equal('ended')
+  })
+
+  it('has answered if the question is that of another process', async () => {
+    lockAt('other other')
+    await processes.stateOf(ID)
+    writeFileSync(inLock('next'), '')
+    answer()
+    renameSync(inLock('next'), inLock('asked'))
+    now += SILENT_MS
+    expect(await processes.stateOf(ID)).to.equal('running')
+  })
+
+  it('fails the test of the locks, which writes no end', async () => {
+    lockAt('other other')
+    expect([await processes.looksFree(ID), await processes.stateOf(ID)]).to.deep.equal([true, 'running'])
+  })
+
+  it('has ended at once if the locks are shared, as in the next container, or if it names no place', async () => {
+    for (const place of [`${(await placeOf(store)).locks} other`, '']) {
+      rmSync(join(store, PROCESSES), { recursive: true, force: true })
+      lockAt(place)
+      expect(await processes.stateOf(ID)).to.equal('ended')
+    }
+  })
+
+  it('names its place, and answers', async () => {
+    const owner = new FileProcesses(join(store, PROCESSES), { place: async () => ({ locks: 'mount', network: 'net' }) })
+    await owner.hold(ID)
+    try {
+      expect(readFileSync(inLock('inode'), 'utf8')).to.match(/^\d+ [\da-f-]{36} mount net$/)
+      for (let round = 0; round < 2; round++) {
+        await processes.signOf(ID)
+        await until('it has answered', () => !existsSync(inLock('asked')))
+      }
+      expect(await processes.signOf(ID)).to.equal('answered')
+    } finally {
+      await owner.close()
+    }
+  })
+
+  describe('in the default folder', () => {
+    it('is no copy because its mount has other inodes, and ends after one silence', async () => {
+      lockAt('other other', 1)
+      await processes.endCopies()
+      expect([await processes.stateOf(ID), await folder.stateOf(ID)]).to.deep.equal(['running', 'running'])
+      now += SILENT_MS
+      expect([await processes.stateOf(ID), await folder.stateOf(ID)]).to.deep.equal(['missing', 'ended'])
+    })
+
+    it('makes a process in another network give up only if it shows life', async () => {
+      lockAt('other other')
+      for (; now < SILENT_MS; now += 1000) await folder.refuseOtherNetwork([ID])
+      const asking = async () => {
+        for (let round = 0; round < 4; round++, now += 1000) {
+          answer()
+          await folder.refuseOtherNetwork([ID])
+        }
+      }
+      await refused(asking(), 'BAD_OPTIONS')
+    })
+
+    it('is awaited in the same network', async () => {
+      lockAt(`other ${(await placeOf(store)).network}`)
+      for (; now < SILENT_MS; now += 1000) {
+        expect(await folder.stateOf(ID)).to.equal('running')
+        await folder.refuseOtherNetwork([ID])
+        answer()
+      }
+    })
+
+    it('has ended if its deleted lock does not return, unless it runs on this host', async () => {
+      mkdirSync(join(store, PROCESSES))
+      const later = async () => {
+        const state = await folder.stateOf(ID)
+        now += SILENT_MS
+        return state
+      }
+      runsHere = true
+      expect([await later(), await later()]).to.deep.equal(['running', 'running'])
+      runsHere = false
+      expect([await later(), await later()]).to.deep.equal(['missing', 'ended'])
+    })
+
+    it('has left it only after members have had their time, and none runs on this host', async () => {
+      expect(await folder.isDeserted()).to.equal(false)
+      now += SILENT_MS
+      expect(await folder.isDeserted()).to.equal(true)
+      runsHere = true
+      expect(await folder.isDeserted()).to.equal(false)
+    })
+  })
+})
