@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
-import { S3Store } from '../../../lib/store/s3-store.js'
+import { S3Store } from '../../../lib/store/s3/s3-store.js'
 import { rejectionOf } from '../../support/refusal.js'
 import { type Behaviour, refusal, startBucket, withoutVersionDeletes } from '../../support/stores/bucket.js'
 import { eventually } from '../../support/until.js'

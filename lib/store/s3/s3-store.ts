@@ -11,15 +11,15 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type * as S3 from '@aws-sdk/client-s3'
-import { reasonIn } from '../model/errors.js'
-import { type Clock, systemClock } from '../platform/clock.js'
-import { systemRandom } from '../platform/random.js'
-import { checkName } from './object-name.js'
-import { requireOptional } from './optional-package.js'
+import { reasonIn } from '../../model/errors.js'
+import { type Clock, systemClock } from '../../platform/clock.js'
+import { systemRandom } from '../../platform/random.js'
+import { checkName } from '../object-name.js'
+import { requireOptional } from '../optional-package.js'
+import type { ServerTraits, Store, StoredObject } from '../store.js'
+import { HttpError, Throttle } from '../throttle.js'
 import { openClient, type S3Connection } from './s3-client.js'
 import { ReplacedVersions, type Scratch, type Version } from './s3-versions.js'
-import type { ServerTraits, Store, StoredObject } from './store.js'
-import { HttpError, Throttle } from './throttle.js'
 
 /** A concurrent write, R2's rate limit, and that of the other servers. */
 const REPEATED = [409, 429, 503]
