@@ -35,6 +35,9 @@ const nextSteps = {
   'store-full':
     'Give the store more room. Unless it refuses every write, you can also delete znodes until writes go on. ' +
     'Those deletes take effect even if they time out',
+  'store-throttled':
+    'Write less often, give the instances volumes with VIVARIUM_DATA_DIR, or move to PostgreSQL as the store',
+  'store-versions': 'Allow s3:DeleteObjectVersion below the prefix, or use a bucket without versioning',
   'store-damaged': 'Find out what has deleted or changed the objects of the store',
   'store-conflict': 'Give each fleet a store of its own',
   'store-waits': 'Wait. The instance goes on by itself',

@@ -24,6 +24,8 @@ export interface JoinStore {
   readonly process: string | undefined
   readonly node?: string | undefined
   readonly hasRecord: boolean
+  /** Why no new fleet may begin in this store. It is known after the first `read`. */
+  readonly whyNotNew?: string | undefined
   /** Reads the record, whose addresses discovery then has. Resolves with the reason if it cannot. */
   read(signal: AbortSignal): Promise<HealthCause | undefined>
   /** When no member serves: begins or restores the fleet, or says why not. Undefined if the store does not decide. */

@@ -155,8 +155,12 @@ function whyNotNew({ whyNotNew, transport, store, storeSecret }: Given): string 
   return whyNotNew ?? (typeof store === 'string' ? strayCharacterIn(store) : undefined)
 }
 
-/** @throws BAD_OPTIONS if the options have a mistake with which no new fleet may begin */
-export function checkNewFleet({ whyNotNew }: Pick<ResolvedJoin, 'whyNotNew'>): void {
+/** @throws BAD_OPTIONS if the options or the store have a mistake with which no new fleet may begin */
+export function checkNewFleet(
+  join: Pick<ResolvedJoin, 'whyNotNew'>,
+  store?: { readonly whyNotNew?: string | undefined },
+): void {
+  const whyNotNew = join.whyNotNew ?? store?.whyNotNew
   if (whyNotNew !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `no new fleet begins: ${whyNotNew}`)
 }
 

@@ -46,6 +46,8 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'options-differ': { afterMs: 10_000, isShared: true, end: 'the members have the same options again' },
   'not-member': { afterMs: 10_000, level: 'info' },
   'repeated-elections': { afterMs: 0, end: 'the leader has stopped changing' },
+  'store-throttled': { afterMs: 0, end: 'the store has stopped throttling' },
+  'store-versions': { afterMs: 3000, end: 'old versions in the bucket are deleted again' },
   'disk-slow': { afterMs: 0, end: 'the disk is no longer slow' },
   'pool-busy': { afterMs: 0, end: "commits no longer wait for libuv's pool" },
   'clock-set': { afterMs: 0 },
