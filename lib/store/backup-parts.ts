@@ -66,7 +66,7 @@ export async function* withAppendix(bytes: Uint8Array, appendix: Uint8Array): As
 /** @param appendix is read after the last of `chunks` */
 export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerator<Buffer> {
   for await (const block of cut(chunks, BLOCK_BYTES)) {
-    const compressed = deflateRawSync(block, { level: 1, ...zlibMemoryFor(block.length) })
+    const compressed = deflated(block, (input, options) => deflateRawSync(input, { level: 1, ...options }))
     yield lengthBytes(compressed.length)
     yield compressed
   }
@@ -75,10 +75,21 @@ export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerat
   yield* compress(appendix)
 }
 
-/** With the defaults, each call takes 272 KiB, so hundreds of uploads a second cause full garbage collections. */
-export function zlibMemoryFor(inputBytes: number): ZlibOptions {
-  const windowBits = Math.min(15, Math.max(10, Math.ceil(Math.log2(2 * inputBytes))))
-  return { windowBits, memLevel: windowBits - 7, chunkSize: 2 ** (windowBits - 1) }
+/**
+ * Calls `deflate` so that hundreds of uploads a second cause no full garbage collection, and wait for none.
+ * - With the default window, each call takes 272 KiB.
+ * - Only a full collection frees zlib's stream, and with it the output buffer. A transfer takes that memory from it.
+ */
+export function deflated(input: Uint8Array, deflate: (input: Uint8Array, options: ZlibOptions) => Buffer): Buffer {
+  const windowBits = Math.min(15, Math.max(10, Math.ceil(Math.log2(2 * input.length))))
+  // One buffer takes all output, and is too large to be a part of the pool.
+  const chunkSize = Math.max(Buffer.poolSize, input.length + (input.length >>> 3)) + 64
+  const output = deflate(input, { windowBits, memLevel: windowBits - 7, chunkSize })
+  const memory = output.buffer as ArrayBuffer
+  if (memory.byteLength !== chunkSize) return output
+  const copy = Buffer.from(output)
+  structuredClone(memory, { transfer: [memory] })
+  return copy
 }
 
 function lengthBytes(length: number): Buffer {

@@ -1,5 +1,6 @@
+import { deflateSync, inflateSync } from 'node:zlib'
 import { expect } from 'chai'
-import { compress, concatenated, fromParts, zlibMemoryFor } from '../../../lib/store/backup-parts.js'
+import { compress, concatenated, deflated, fromParts } from '../../../lib/store/backup-parts.js'
 import { noise } from './stores.js'
 
 const KIB = 1024
@@ -32,10 +33,23 @@ describe('the compression of a backup', () => {
 
   it('takes little memory for a small input, and never more than the defaults of zlib', () => {
     const kibFor = (size: number) => {
-      const { windowBits = 15, memLevel = 8, chunkSize = 16 * KIB } = zlibMemoryFor(size)
-      // The first two terms are the formula in zconf.h.
-      return (2 ** (windowBits + 2) + 2 ** (memLevel + 9) + chunkSize) / KIB
+      let bytes = 0
+      deflated(new Uint8Array(size), (_, { windowBits = 15, memLevel = 8 }) => {
+        // The formula in zconf.h.
+        bytes = 2 ** (windowBits + 2) + 2 ** (memLevel + 9)
+        return Buffer.alloc(0)
+      })
+      return bytes / KIB
     }
-    expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 30].map(kibFor)).to.deep.equal([8.5, 8.5, 8.5, 17, 34, 272, 272])
+    expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 20].map(kibFor)).to.deep.equal([8, 8, 8, 16, 32, 256, 256])
+  })
+
+  it("takes the memory of zlib's output, which would wait for a full garbage collection", () => {
+    for (const size of [0, 100, 10 * KIB, 128 * KIB, 1000 * KIB]) {
+      const input = noise(size)
+      let output: Buffer | undefined
+      const result = deflated(input, (...given) => (output = deflateSync(...given)))
+      expect([inflateSync(result).equals(input), output!.buffer.byteLength]).to.deep.equal([true, 0])
+    }
   })
 })
