@@ -20,7 +20,8 @@ export class Member {
   readonly frames: ReportFrame[] = []
   readonly uploads: Zxid[] = []
   readonly #replica = { zxid: ZERO, tree: new Map([['/a', { owner: undefined }]]) }
-  readonly #store: Pick<StoreStatus['writes'], 'ask' | 'onStored'> = {
+  readonly #store: Pick<StoreStatus['writes'], 'ask' | 'onStored'> & { hasJournal: boolean } = {
+    hasJournal: false,
     ask: wanted => {
       if (wanted !== ZERO) this.uploads.push(wanted)
       return ZERO
@@ -46,6 +47,10 @@ export class Member {
     })
     this.serve()
     this.frames.length = 0
+  }
+
+  set hasJournal(hasJournal: boolean) {
+    this.#store.hasJournal = hasJournal
   }
 
   serve({ volatile = true, epoch = 1 } = {}): void {
