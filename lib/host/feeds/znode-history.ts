@@ -18,6 +18,7 @@ import type { HistoryImage, HistoryPiece, ReplacedState, ReplacedZnode } from '.
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
+import { RecentStates } from './recent-states.js'
 
 interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory
@@ -35,6 +36,7 @@ export class ZnodeHistoryService {
   #writing: (readonly HistoryPiece[])[] = []
   /** Incremented whenever states move to the disk or are dropped. */
   #generation = 0
+  readonly #forFrames = new RecentStates()
 
   constructor(dependencies: ZnodeHistoryServiceDependencies) {
     this.#dependencies = dependencies
@@ -44,7 +46,11 @@ export class ZnodeHistoryService {
   // --- calls from the core and the checkpointer
 
   add(states: readonly ReplacedZnode[]): void {
-    for (const state of states) if (!isSystem(state.path)) this.#latest.add(state)
+    for (const state of states) {
+      if (isSystem(state.path)) continue
+      this.#latest.add(state)
+      this.#forFrames.add(state)
+    }
   }
 
   /** The states that the next checkpoint writes. */
@@ -64,6 +70,7 @@ export class ZnodeHistoryService {
   restart(): void {
     this.#latest = new PieceWriter(this.#dependencies.store().limits)
     this.#writing = this.#writing.map(() => [])
+    this.#forFrames.end()
     this.#generation += 1
   }
 
@@ -94,11 +101,17 @@ export class ZnodeHistoryService {
       else since = piece.last
       return fits
     }
-    const recent = [...this.#writing.flat(), ...this.#latest.pieces].filter(({ last }) => isAfter(last, after))
-    if (recent.reverse().every(take)) for await (const piece of store.pieces(after)) if (!take(piece)) break
+    if (isAfter(after, ZERO)) this.#forFrames.begin(this.#dependencies.replica().zxid)
+    const exact = this.#forFrames.between(after, until)
+    const inMemory = exact ?? [...this.#writing.flat(), ...this.#latest.pieces]
+    const recent = inMemory.filter(({ last }) => isAfter(last, after))
+    if (recent.reverse().every(take) && exact === undefined)
+      for await (const piece of store.pieces(after)) if (!take(piece)) break
     since = later(since, this.since)
     if (isAfter(since, until)) since = until
-    return { since, coverage: store.coverage ?? WHOLE_TREE, pieces: piecesAfter(found.reverse(), since) }
+    found.reverse()
+    const pieces = exact !== undefined && sameZxid(since, after) ? found : piecesAfter(found, since)
+    return { since, coverage: store.coverage ?? WHOLE_TREE, pieces }
   }
 
   // --- queries

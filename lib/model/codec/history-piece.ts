@@ -18,6 +18,8 @@ const PIECE_CHANGES = 500
 const PIECE_BYTES = 256 * 1024
 /** Room for many pieces, so that few are moved while they grow. */
 const SLAB_BYTES = 2 * 1024 * 1024
+/** The open piece often has few states, and its writer grows if it has more. */
+const OPEN_SLAB_BYTES = 2048
 /** Enough for the states of one checkpoint, with the default of `checkpointLogBytes`. */
 const SPARE_SLABS_MAX = 16
 /** Filters are long-lived. Allocated one by one, they slowed down all other `malloc` calls (measured). */
@@ -61,7 +63,7 @@ export class PieceWriter {
   /** Everything since the last `take`. */
   get pieces(): readonly HistoryPiece[] {
     if (this.#open.count === 0) return this.#full
-    this.#encodedOpen ??= this.#encodeOpen(new CborWriter(), new Uint8Array(FILTER_BYTES))
+    this.#encodedOpen ??= this.#encodeOpen(new CborWriter(OPEN_SLAB_BYTES), new Uint8Array(FILTER_BYTES))
     return [...this.#full, this.#encodedOpen]
   }
 

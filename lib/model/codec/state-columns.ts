@@ -29,7 +29,9 @@ const MTIME = 48
 const VERSION = 56
 const AVERSION = 60
 const ROW_BYTES = 64
-const ROWS_AT_FIRST = 512
+/** A frame of the journal has a piece of a few states. */
+const ROWS_AT_FIRST = 8
+const ROWS_REUSED_MAX = 512
 const SESSION_BYTES = 8
 
 /** Sentinels for the data length. */
@@ -59,7 +61,7 @@ export class StateColumns {
 
   /** @param former the columns of the previous piece. Their row buffer is reused unless a large txn made it grow. */
   constructor(former?: StateColumns) {
-    const fits = former !== undefined && former.#count <= ROWS_AT_FIRST
+    const fits = former !== undefined && former.#count <= ROWS_REUSED_MAX
     this.#rows = fits ? former.#rows : new DataView(new ArrayBuffer(ROWS_AT_FIRST * ROW_BYTES))
   }
 
