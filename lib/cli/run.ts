@@ -11,6 +11,7 @@ import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { nearest } from '../platform/nearest.js'
 import { FOLDER, inFolder, SECRET } from '../start/folder/default-folder.js'
 import { Variables } from '../start/variables.js'
+import { withoutPassword } from '../store/store-url.js'
 import { connect } from '../zookeeper/client/connect.js'
 import { isStoreUrl, parseConnectString } from '../zookeeper/client/connect-string.js'
 import { type Call, type Command, type CommandTable, type Connection, commandsOf, refuse } from './command.js'
@@ -137,9 +138,13 @@ async function perform(
 }
 
 export function report(error: unknown, out: Output, advice: readonly string[] = []): void {
-  const message = error instanceof Error ? error.message : String(error)
+  // `store` takes a URL as its argument, so other commands get one by mistake.
+  const message = withoutPassword(error instanceof Error ? error.message : String(error))
   const { code = 'INTERNAL', path, index, outcome } = error instanceof ZooKeeperError ? error : {}
-  out.diagnostic({ kind: 'error', code, message, path, index, outcome }, [message, ...advice])
+  out.diagnostic({ kind: 'error', code, message, path: path && withoutPassword(path), index, outcome }, [
+    message,
+    ...advice,
+  ])
 }
 
 interface ErrorContext {

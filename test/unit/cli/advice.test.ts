@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import { adviceFor } from '../../../lib/cli/run.js'
 import { connectionOf } from '../../../lib/cli/server-flags.js'
+import { vivarium } from '../../support/command-line.js'
 
 describe('the advice after a lost connection', () => {
   it('says how to name a server only if the default one does not answer', () => {
@@ -14,5 +15,16 @@ describe('the advice after a lost connection', () => {
     expect(advice({}).join()).to.match(/--server.*vivarium dev/)
     expect(advice({}, true)).to.deep.equal([])
     expect(advice({ server: '127.0.0.1:12181' })).to.deep.equal([])
+  })
+})
+
+describe('the error about the URL of a database in the wrong place', () => {
+  it('has no password', async () => {
+    for (const url of ['postgres://app:hunter2@127.0.0.1/shop', 'postgresql://127.0.0.1/shop?password=hunter2']) {
+      for (const words of [[url], ['ls', url], ['ls', url, '--json'], ['verify', url]]) {
+        const { stderr } = await vivarium(words)
+        expect(stderr).to.include('127.0.0.1/shop').and.not.include('hunter2')
+      }
+    }
   })
 })
