@@ -75,7 +75,7 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
    * Without `thread`, a member runs in a worker thread where that is possible, and a lone peer does not.
    * `store` makes a member, as `VIVARIUM_STORE` does. Its links need `VIVARIUM_SECRET`, also with `storeSecret`.
    *
-   * @example { store: postgresStore(pool, 'shop'), thread: false }
+   * @example { store: etcdStore('http://etcd:2379', 'shop'), thread: false }
    * @example { thread: false, historyKept: { changes: 10_000 } }
    */
   readonly peer?: Omit<PeerOptions, (typeof DECIDED)[number]> | undefined

@@ -19,7 +19,7 @@ import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.js'
 const CONNECTIONS_MAX = 4
 /** Shorter than the timeout of a call, so that its error has the cause. */
 const CONNECT_MS = 4500
-const GOODBYE_MS = 250
+const CLOSE_MS = 250
 const ATTEMPTS_MAX = 4
 
 const [NO_TABLE, NO_RIGHT, READ_ONLY, ROLLED_BACK] = ['42P01', '42501', '25006', '40001']
@@ -88,7 +88,7 @@ export class PostgresStore implements Store {
     // A server that hangs never answers the end of a connection.
     await waitFor<void>(
       systemClock(),
-      { ms: GOODBYE_MS },
+      { ms: CLOSE_MS },
       () => {},
       resolve => void this.#pool.end().then(resolve, resolve),
     )
@@ -165,5 +165,7 @@ function adviceFor(error: unknown, sql: string): string | undefined {
   if (hasState(error, NO_RIGHT)) return sql === CREATE ? TO_CREATE : TO_USE
   if (/CERT|SIGNATURE/.test(String((error as { code?: unknown } | undefined)?.code)))
     return 'Add sslrootcert=FILE to the URL, with the certificate of your provider. Or accept any: sslmode=no-verify'
+  // The application may turn TLS on in its code, or its driver may try TLS by itself.
+  if (/no encryption|SSL off|(?:SSL|TLS) required/.test(reasonIn(error))) return 'Add sslmode=verify-full to the URL'
   return undefined
 }

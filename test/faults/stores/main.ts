@@ -1,5 +1,5 @@
 /**
- * npm run suite -- adapters [s3] [limits] [postgres] [kubernetes]
+ * npm run suite -- adapters [s3] [limits] [postgres] [postgres-fleets] [etcd] [kubernetes]
  *
  * Tests the adapters against real servers on loopback, and a stand-in with a rate limit. Exits with 1 after a failure.
  */
@@ -15,6 +15,8 @@ const reasonsToSkip = {
   s3: minioMissing,
   limits: () => undefined,
   postgres: () => undefined,
+  'postgres-fleets': () => undefined,
+  etcd: kubernetesMissing,
   kubernetes: async () =>
     kubernetesMissing() ?? namespacesMissing() ?? Reflect.get(await install(VERSIONS[1]!), 'skipped'),
 }

@@ -1,0 +1,36 @@
+/** The example of an adapter of one's own, against etcd. `.ci/install kubernetes` gets that server. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { delimiter } from 'node:path'
+import { etcdStore } from '../../../examples/etcd-store.js'
+import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { freePorts } from '../../support/free-ports.js'
+import { runChecks } from '../../support/run-checks.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
+import { eventually } from '../../support/until.js'
+import { folders } from '../fleet/kubernetes/control-plane.js'
+import { expectRestart } from './restart.js'
+
+describe('the example of a store in etcd', () => {
+  let server: ChildProcess | undefined
+  let endpoint: string
+
+  before(async () => {
+    const [client, peer] = (await freePorts(2)).map(port => `http://127.0.0.1:${port}`) as [string, string]
+    const ofClients = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`]
+    const ofPeers = [`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`]
+    const flags = [...ofClients, ...ofPeers, `--initial-cluster=default=${peer}`]
+    server = spawn('etcd', flags, { cwd: temporaryFolder(), env: { PATH: folders.join(delimiter) }, stdio: 'ignore' })
+    endpoint = client
+    await eventually(() => etcdStore(endpoint, 'any').read('a', AbortSignal.timeout(1000)))
+  })
+  after(async () => {
+    if (server?.kill('SIGKILL')) await once(server, 'exit')
+  })
+
+  const create = (fleet = randomUUID()) => ({ open: () => etcdStore(endpoint, fleet) })
+  runChecks('complies:', storeChecks({ create }))
+
+  it('keeps a tree over a restart', () => expectRestart(create().open(), false))
+})
