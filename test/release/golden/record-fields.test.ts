@@ -1,4 +1,4 @@
-/** Optional fields of the record in a store: `end`, also as releases 0.4 and 0.5 write it, and a voter's `address`. */
+/** Optional fields of the record in a store: `end`, also as 0.4 and 0.5 write it, a voter's `address`, and `timeline`. */
 import { expect } from 'chai'
 import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.js'
 import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.js'
@@ -45,5 +45,15 @@ describe('the record with a voter that has moved', () => {
     const record = decodeRecord(Buffer.from(WITH_ADDRESS))!
     expect(record.processes).to.eql([{ incarnation: 'one', process: '0:p', address: 'tcp://127.0.0.1:40107' }])
     expect(Buffer.from(encodeRecord(record)).toString()).to.equal(WITH_ADDRESS)
+  })
+})
+
+const WITH_TIMELINE = `${BEFORE_END}"timeline":"7452198650123456789-2"}`
+
+describe('the record in a store that can go back in time', () => {
+  it('has its timeline, and keeps its bytes', () => {
+    const record = decodeRecord(Buffer.from(WITH_TIMELINE))!
+    expect(record.timeline).to.equal('7452198650123456789-2')
+    expect(Buffer.from(encodeRecord(record)).toString()).to.equal(WITH_TIMELINE)
   })
 })
