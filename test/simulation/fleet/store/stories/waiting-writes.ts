@@ -292,7 +292,7 @@ export const waitingWrites = {
       const calls: Calls = {
         add: () => new Counter(zk, '/counter').add(),
         publish: () => new Topic(zk, '/topic').publish(1),
-        put: () => new Queue(zk, '/queue').put(1),
+        put: () => new Queue(zk, '/queue').put(1, { timeout: 60_000 }),
       }
       await allEnd(fleet, calls, 2000)
       fleet.failStore(storeFaults.refusing)
