@@ -1,6 +1,5 @@
 /** An import into a running ensemble gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
-import { keyOfName } from '../../client/shared/key-names.js'
-import { recordedTtl } from '../../client/shared/ttl-record.js'
+import { isEntry, recordedTtl } from '../../client/shared/recorded-ttl.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { isWithin, nameOf, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
@@ -19,8 +18,7 @@ function expiredIn(znodes: Znodes, root: string): Set<string> {
     const map = parentOf(path)
     if (!ttls.has(map)) ttls.set(map, ttlIn(znodes.get(map)))
     const ttl = ttls.get(map)
-    if (ttl !== undefined && mtime + ttl <= now && data?.length && keyOfName(nameOf(path)) !== undefined)
-      expired.add(path)
+    if (ttl !== undefined && mtime + ttl <= now && isEntry(nameOf(path), bytesOfData(data))) expired.add(path)
   }
   return expired
 }

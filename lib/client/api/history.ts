@@ -50,6 +50,7 @@ export interface ClientHistory<T> {
    * `getAt` and `multi`.
    *
    * A znode that did not exist then is deleted. If children would stay below it, the call rejects with NOT_EMPTY.
+   * An entry that the `ttl` of its shared map has ended is left out. At `path`, it makes the call reject with NO_NODE.
    *
    * @example await zk.restoreAt('/config', yesterday, { recursive: true })
    */

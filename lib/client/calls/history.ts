@@ -18,6 +18,7 @@ import {
   type ZnodeDifference,
 } from '../channel/znode-history.js'
 import type { CallScope } from '../session/session-types.js'
+import { expiredError, withoutExpired } from '../shared/expired-restores.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import { type Codec, tryDecode } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
@@ -146,7 +147,11 @@ export class ZnodeHistoryReader<T> {
     if (mustBeMissing && !isGone) throw new ZooKeeperError('BAD_VERSION', `${path} has been created again`, { path })
     const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
     const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
-    const steps = this.#stepsFor(found)
+    const wanted = found.filter(each => this.#restoring(each))
+    const kept = await withoutExpired(wanted, this.#requests, scope)
+    const hasPath = (list: readonly ZnodeDifference[]) => list.some(each => each.path === server)
+    if (hasPath(wanted) && !hasPath(kept)) throw expiredError(path)
+    const steps = this.#stepsFor(kept)
     if (steps.length === 0) return () => this.#requests.stored(path, scope).then(() => [])
     return () => this.#restore(steps, then, recursive, scope)
   }
@@ -184,11 +189,13 @@ export class ZnodeHistoryReader<T> {
         for (const ancestor of await this.#missingAncestors(shown, then, scope)) wanted.set(ancestor.path, ancestor)
       wanted.set(each, back)
     }
+    const kept = await withoutExpired([...wanted.values()], this.#requests, scope)
+    if (wanted.size > 0 && kept.length === 0) throw expiredError(chroot.toClient([...wanted.keys()][0]!))
     // A znode that is deleted and created again meanwhile may have the same version.
-    const checks = [...wanted.values()].flatMap(({ path, after }) =>
+    const checks = kept.flatMap(({ path, after }) =>
       after ? whole.unchangedStep(path, 'data', zxidToBigint(after.mzxid)) : [],
     )
-    const steps = [...checks, ...this.#stepsFor([...wanted.values()])]
+    const steps = [...checks, ...this.#stepsFor(kept)]
     return async () => {
       if (!dryRun && steps.length > 0)
         await this.#requests.multi(
@@ -197,7 +204,7 @@ export class ZnodeHistoryReader<T> {
           scope,
         )
       else if (!dryRun) await this.#requests.stored(path, scope)
-      return [...wanted.keys()].map(each => chroot.toClient(each))
+      return kept.map(each => chroot.toClient(each.path))
     }
   }
 

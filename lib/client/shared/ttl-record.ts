@@ -1,6 +1,5 @@
 /**
- * A map's `ttl`, as the data of its parent znode. `vivarium import` needs it, because it renews each `mtime`.
- * docs/internals/format.md "Shared values and maps".
+ * Keeps a map's `ttl` in the data of its parent znode. Imports and restores need it, because they renew each `mtime`.
  *
  * - The record follows the options of the last writer. A map without `ttl` removes it.
  * - Other data of the parent stay as they are.
@@ -11,20 +10,12 @@ import { isTransient } from '../channel/retry.js'
 import type { Client } from '../client.js'
 import type { Mirror } from '../mirror/mirror.js'
 import { internalsOf } from '../session/client-internals.js'
-import { json, raw } from '../values/codec.js'
+import { raw } from '../values/codec.js'
 import { beforeClose } from './before-close.js'
+import { recordedTtl, recordOf } from './recorded-ttl.js'
 
-const RECORD = /^\{"sharedMap":\{"ttl":([\d.e+-]+)\}\}$/
-const RECORD_BYTES_MAX = 64
 const UNRECORDED =
   'a shared map cannot record its ttl in the data of its znode, so vivarium import would bring expired entries back'
-
-/** Undefined unless the data are a record. */
-export function recordedTtl(data: Uint8Array | null | undefined): number | undefined {
-  if (!data || data.length > RECORD_BYTES_MAX) return undefined
-  const ttl = Number(RECORD.exec(new TextDecoder().decode(data))?.[1])
-  return ttl > 0 ? ttl : undefined
-}
 
 export class TtlRecord {
   /** The last update, which `close()` awaits. */
@@ -67,7 +58,7 @@ export class TtlRecord {
       this.#checked = stat.mzxid
       if (recorded === ttl) return
       if (recorded === undefined && stat.dataLength > 0) return this.#warn('the znode has other data')
-      const data = ttl === undefined ? undefined : json.encode({ sharedMap: { ttl } })
+      const data = ttl === undefined ? undefined : recordOf(ttl)
       this.#checked = (await zk.set(path, data, { version: stat.version })).mzxid
     } catch (error) {
       // The next write of an entry makes up for it, unless the cause lasts.

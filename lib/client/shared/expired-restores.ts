@@ -1,0 +1,45 @@
+/** A restore from the history gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { nameOf, parentOf } from '../../model/tree/path.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Requests } from '../calls/requests.js'
+import type { ZnodeDifference } from '../channel/znode-history.js'
+import type { CallScope } from '../session/session-types.js'
+import { isEntry, recordedTtl } from './recorded-ttl.js'
+
+/** An expired entry that is missing, and has children to restore, returns without data. */
+export async function withoutExpired(
+  differences: readonly ZnodeDifference[],
+  { whole, clock }: Requests,
+  scope: CallScope,
+): Promise<ZnodeDifference[]> {
+  const parents = new Set(differences.map(({ path }) => path !== '/' && parentOf(path)))
+  const ttls = new Map(
+    differences.map(({ path, before, after }) => [path, recordedTtl(before?.data) ?? recordedTtl(after?.data)]),
+  )
+  const presentTtl = (map: string) =>
+    whole
+      .get(map, scope, ({ data }) => recordedTtl(data))
+      .catch(error => {
+        if (!hasCode(error, 'NO_NODE') && !hasCode(error, 'NO_AUTH')) throw error
+        return undefined
+      })
+  const hasExpired = async ({ path, before }: ZnodeDifference): Promise<boolean> => {
+    if (before === undefined || path === '/' || !isEntry(nameOf(path), before.data)) return false
+    const map = parentOf(path)
+    if (!ttls.has(map)) ttls.set(map, await presentTtl(map))
+    const ttl = ttls.get(map)
+    return ttl !== undefined && before.mtime + ttl <= (clock as Clock).wall()
+  }
+  const kept: ZnodeDifference[] = []
+  for (const each of differences) {
+    if (!(await hasExpired(each))) kept.push(each)
+    else if (!each.after && parents.has(each.path)) kept.push({ ...each, before: { ...each.before!, data: null } })
+  }
+  return kept
+}
+
+export function expiredError(path: string): ZooKeeperError {
+  const remedy = 'To renew it, read it with getAt, and set it'
+  return new ZooKeeperError('NO_NODE', `that value of ${path} has expired by the ttl of its map. ${remedy}`, { path })
+}
