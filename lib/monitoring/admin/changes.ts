@@ -5,6 +5,8 @@
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
  * - A request that repeats the id `attempt` of an earlier one gets that one's outcome, and writes nothing.
+ * - A request with `again` follows one without an answer. It succeeds if the znode is as that one would leave it.
+ * - The write itself waits for no store. So the answer can tell a change that is made from one that is not.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
  * - `check` only asks the instances about a value. It needs the same rights as a change.
  */
@@ -15,10 +17,10 @@ import { changedFields, settingIn } from '../../client/calls/confirmation.js'
 import { IF_MISSING, type UndoOptions } from '../../client/calls/history.js'
 import type { TransactionView } from '../../client/calls/transaction-view.js'
 import type { Client } from '../../client/client.js'
-import { durable, whyNotDurable } from '../../client/durable.js'
+import { durable } from '../../client/durable.js'
 import { except } from '../../client/session/reply-error.js'
 import { editedValue } from '../../client/settings/edited-value.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { Verdict } from '../../model/messages/consumers.js'
 import { PEER_PATHS } from '../../model/messages/peer-paths.js'
@@ -34,7 +36,10 @@ const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
 /** How long the instances have for their answers, and the ensemble for the whole check. */
 const ANSWER_MS = 3000
 const CHECK_MS = 6000
-const CLOSE_TIMEOUT_MS = 1000
+/** The end of a close waits for the store. After this time it goes on in the background. */
+const CLOSE_TIMEOUT_MS = 100
+/** After this time the operator learns that the store lacks the change. */
+const STORE_WAIT_MS = 1000
 const ATTEMPTS_KEPT = 1000
 
 interface Change extends QueueChange {
@@ -109,8 +114,23 @@ async function perform(name: string, change: Change): Promise<Changed | Failure>
     const objections = [...verdict.refusals, ...verdict.unanswered, ...verdict.unused]
     if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
   }
-  await write()
-  return { path, warning: await whyNotDurable(zk) }
+  return { path, warning: await writeAndStore(zk, write) }
+}
+
+/** Resolves once the change is made, with the reason if the store does not have it yet. */
+async function writeAndStore(zk: Client, write: Plan['write']): Promise<string | undefined> {
+  let isMade = false
+  const work = async (): Promise<void> => {
+    await write()
+    isMade = true
+  }
+  try {
+    return void (await durable(zk, work, { timeout: STORE_WAIT_MS }))
+  } catch (error) {
+    if (!isMade || hasCode(error, 'WRITES_LOST')) throw error
+    if (hasCode(error, 'UNIMPLEMENTED')) return undefined
+    return hasCode(error, 'STORE_FAILED') ? reasonIn(error) : 'the ensemble has not answered in time after the change'
+  }
 }
 
 async function check(zk: Client, path: string, data: Uint8Array | null): Promise<Verdict> {
@@ -134,14 +154,26 @@ async function check(zk: Client, path: string, data: Uint8Array | null): Promise
 }
 
 /** ZooKeeper inherits no ACL, and an open child would show its value to every client. */
-function planCreate({ zk, path, query, value }: Change): Plan {
+function planCreate(change: Change): Plan {
+  const { zk, path, query, value } = change
   if (nameOf(path).trim() !== nameOf(path)) throw badParameter('A name cannot begin or end with white space.')
-  const write = async () =>
-    zk.create(path, value, {
-      acl: await aclFor(zk, parentOf(path), undefined, undefined),
-      parents: query.has('parents'),
-    })
+  const write = async (): Promise<void> => {
+    const acl = await aclFor(zk, parentOf(path), undefined, undefined)
+    try {
+      await zk.create(path, value, { acl, parents: query.has('parents') })
+    } catch (error) {
+      if (hasCode(error, 'NO_NODE'))
+        throw new ZooKeeperError('NO_NODE', `The parent ${parentOf(path)} does not exist`, { path })
+      if (!hasCode(error, 'NODE_EXISTS') || !(await isCreated(change, value))) throw error
+    }
+  }
   return { data: value, write }
+}
+
+/** Whether an earlier attempt has created the znode. */
+async function isCreated({ zk, path, query }: Change, data: Uint8Array): Promise<boolean> {
+  const found = query.has('again') ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path, { fresh: true })) : undefined
+  return found !== undefined && Buffer.compare(found.value ?? new Uint8Array(), data) === 0
 }
 
 function planReplace(
@@ -159,11 +191,7 @@ function planReplace(
     if (stat?.version === version && formatId(stat.mzxid) === mzxid) return step(view)
     // An earlier attempt may have gone to another server.
     const isDone = stat === undefined ? data === null : data !== null && Buffer.compare(present, data) === 0
-    if (isDone && query.has('attempt'))
-      return void (await except(
-        'UNIMPLEMENTED',
-        durable(zk, () => zk.exists(path)),
-      ))
+    if (isDone && query.has('attempt')) return
     if (stat === undefined) throw new ZooKeeperError('NO_NODE', `Another client has deleted ${path}`, { path })
     throw overtaken(path)
   }
@@ -178,6 +206,7 @@ async function planRestore(change: Change): Promise<Plan> {
   if (zxid === undefined || past === undefined) throw badParameter('Give a zxid at which the znode existed.')
   const data = past.value ?? new Uint8Array()
   if (query.has('version')) return planReplace(change, data, view => view.set(path, past.value))
+  if (await isCreated(change, data)) return { write: async () => undefined }
   if (await zk.exists(path, { fresh: true })) throw overtaken(path)
   if (past.stat.ephemeralOwner !== 0n) throw badParameter('An ephemeral znode cannot be restored.')
   const options: UndoOptions = { [IF_MISSING]: true }

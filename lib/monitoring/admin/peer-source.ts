@@ -79,7 +79,7 @@ class PeerSource implements Source {
 
   async clientOf(author: string | undefined): Promise<Client> {
     await this.#requireServing()
-    return this.#peer.client({ identities: this.#identities, timeout: CALL_TIMEOUT_MS, author })
+    return this.#peer.client({ identities: this.#identities, timeout: CALL_TIMEOUT_MS, author, durable: false })
   }
 
   async #requireServing(): Promise<void> {

@@ -2,18 +2,14 @@
  * The changes that the admin page makes to a queue, each by the method of `Queue`.
  * One that takes many items names the count and the zxid that the operator has confirmed, and takes no others.
  */
+import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { aclFor } from '../../recipes/lease/protection.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { QueueLayout } from '../../recipes/queue/queue-layout.js'
+import { Refusal } from './http-answers.js'
 import { badParameter, wholeNumberIn, zxidIn } from './parameters.js'
-import { CALL_TIMEOUT_MS } from './source.js'
-
-const ONE = { timeout: CALL_TIMEOUT_MS }
-/** The page waits for this long, in two requests. */
-const MANY = { timeout: 110_000 }
 
 export interface QueueChange {
   readonly zk: Client
@@ -22,11 +18,11 @@ export interface QueueChange {
 }
 
 export const queueChanges: Readonly<Record<string, (change: QueueChange) => Promise<unknown>>> = {
-  pause: async ({ zk, path }) => (await existingQueue(zk, path)).pause(ONE),
-  resume: async ({ zk, path }) => (await existingQueue(zk, path)).resume(ONE),
-  purge: async ({ zk, path, query }) => (await existingQueue(zk, path)).purge({ ...confirmedIn(query), ...MANY }),
-  'put-back-all': async ({ zk, path, query }) =>
-    (await existingQueue(zk, path)).putBackAll({ ...confirmedIn(query), ...MANY }),
+  pause: async ({ zk, path }) => (await existingQueue(zk, path)).pause(),
+  resume: async ({ zk, path }) => (await existingQueue(zk, path)).resume(),
+  purge: change => changeAll(change, 'purge'),
+  'put-back-all': change => changeAll(change, 'putBackAll'),
+  'discard-all': change => changeAll(change, 'discardAll'),
   'put-back': change => settleLetter(change, 'putBack'),
   discard: change => settleLetter(change, 'discard'),
 }
@@ -40,6 +36,26 @@ export async function existingQueue(zk: Client, path: string): Promise<Queue<Uin
   return new Queue(zk, path, { acl: await aclFor(zk, entries, undefined, undefined) })
 }
 
+async function changeAll({ zk, path, query }: QueueChange, how: 'purge' | 'putBackAll' | 'discardAll') {
+  const confirmed = confirmedIn(query)
+  const queue = await existingQueue(zk, path)
+  await requireEphemerals(zk, new QueueLayout(path).entries)
+  return queue[how](confirmed)
+}
+
+/**
+ * A change of all items creates ephemeral znodes, which a client in another process cannot while the store is down
+ * (A33). The queue would retry until its timeout, and end in doubt. This write always fails, and tells which holds.
+ */
+async function requireEphemerals(zk: Client, existing: string): Promise<void> {
+  await zk.multi([op.check(existing), op.create(existing, undefined, { ephemeral: true })]).catch(error => {
+    // The change itself meets any other error too.
+    if (!hasCode(error, 'THROTTLED_OP')) return
+    const remedy = 'Try again later, or use the admin page of a member, which does not need the store for this'
+    throw new Refusal(503, 'THROTTLED_OP', `The store is down, or the member is busy. ${remedy}.`)
+  })
+}
+
 function confirmedIn(query: URLSearchParams): { readonly limit: number; readonly upTo: bigint } {
   const [limit, upTo] = [wholeNumberIn(query, 'limit'), zxidIn(query, 'upTo')]
   if (limit !== undefined && upTo !== undefined) return { limit, upTo }
@@ -49,12 +65,9 @@ function confirmedIn(query: URLSearchParams): { readonly limit: number; readonly
 async function settleLetter({ zk, path, query }: QueueChange, how: 'putBack' | 'discard'): Promise<void> {
   const [layout, id] = [new QueueLayout(path), query.get('id') ?? '']
   if (id === '' || id.includes('/')) throw badParameter('id must be the id of a dead letter.')
-  if (!(await zk.exists(layout.letter(id)))) {
-    // An earlier request may have removed the letter, and timed out before the store had that.
-    await internalsOf(zk).durability.storedWithin(undefined, {})
+  if (!(await zk.exists(layout.letter(id))))
     throw new ZooKeeperError('NO_NODE', `${path} has no dead letter ${id}. It may have been put back already`, { path })
-  }
   // The item keeps its ACL, which may be stricter than that of the queue's znode.
   const acl = await aclFor(zk, layout.entry(id), undefined, undefined)
-  await new Queue(zk, path, { acl })[how]({ id }, ONE)
+  await new Queue(zk, path, { acl })[how]({ id })
 }

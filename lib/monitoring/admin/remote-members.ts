@@ -65,10 +65,10 @@ export class RemoteMembers implements Source {
       signal: this.#closing.signal,
     }
     const limits = { timeout: CALL_TIMEOUT_MS, connectTimeoutMs: CALL_TIMEOUT_MS }
-    this.clientOf = author => openConnection(servers, { ...limits, ...options, author })
-    this.#session = new LazySession(signal =>
-      openConnection(servers, { ...limits, ...options, onExpiry: 'renew', signal }),
-    )
+    const open = (own: ConnectOptions) =>
+      openConnection(servers, { ...limits, ...options, ...own }, { lastList: this.#stored?.list })
+    this.clientOf = author => open({ author, durable: false })
+    this.#session = new LazySession(signal => open({ onExpiry: 'renew', signal }))
   }
 
   client(): Promise<Client> {

@@ -62,7 +62,10 @@ export function needsAllMembers(topic: ListTopic): boolean {
 export interface Source {
   /** The session for the tree. */
   client(): Promise<Client>
-  /** A new session for one change, because the history knows one author for each session. The caller closes it. */
+  /**
+   * A new session for one change, because the history knows one author for each session. The caller closes it.
+   * Its writes do not wait for the store.
+   */
   clientOf(author: string | undefined): Promise<Client>
   /** Never rejects. */
   queryMembers(): Promise<readonly MemberAnswer[]>

@@ -4,6 +4,7 @@
  */
 import { reasonIn } from '../../model/errors.js'
 import { blockingCause } from '../../model/health-causes.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { waitFor } from '../../platform/waits.js'
 import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
 import type { Server } from '../../zookeeper/client/connect-string.js'
@@ -15,9 +16,13 @@ import type { MemberAnswer } from './source.js'
 const REREAD_MS = 5000
 const NEXT_STEP = 'Check the URL of the store and the secret, then whether a member runs'
 
+const fleetCode = () => import('../../zookeeper/client/fleet/open-fleet.js')
+
 type Ask = (members: readonly Server[], options: QueryOptions) => Promise<MemberAnswer[]>
 
 export class StoredMembers {
+  /** The last that was read. With it, a session opens while the store is down. */
+  list: DynamicConfig | undefined
   readonly #url: string
   readonly #options: ConnectOptions
   #opening: Promise<Fleet> | undefined
@@ -54,8 +59,8 @@ export class StoredMembers {
     const fleet = this.#members.length === 0 ? undefined : await this.#opening
     const answers = fleet ? identified(await ask(this.#members, { ...options, dependencies: fleet.dependencies })) : []
     if (this.#failure === undefined || answers.some(({ status }) => status?.role !== 'unreachable')) return answers
-    const status = { server: this.#url, role: 'unreachable' }
     const problem = blockingCause('cut-off', this.#failure, NEXT_STEP)
+    const status = { server: (await fleetCode()).shownUrl(this.#url), role: 'unreachable' }
     return [...answers, { id: undefined, report: undefined, status, problem, roles: [] }]
   }
 
@@ -66,14 +71,14 @@ export class StoredMembers {
 
   /** Never rejects. */
   async #read(): Promise<void> {
-    this.#opening ??= import('../../zookeeper/client/fleet/open-fleet.js').then(({ openFleet }) =>
-      openFleet(this.#url, this.#options),
-    )
+    this.#opening ??= fleetCode().then(({ openFleet }) => openFleet(this.#url, this.#options))
     this.#opening.catch(() => {
       this.#opening = undefined
     })
     try {
-      this.#members = await (await this.#opening).members()
+      const fleet = await this.#opening
+      this.#members = await fleet.members()
+      this.list = fleet.list()
       this.#failure = undefined
     } catch (error) {
       this.#failure = reasonIn(error)

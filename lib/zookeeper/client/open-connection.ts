@@ -18,7 +18,7 @@ import type { WireDependencies } from './wire-dependencies.js'
 export async function openConnection<T = Uint8Array>(
   target: string | Store,
   options: ConnectOptions<T>,
-  given: Partial<WireDependencies> & Pick<FleetDependencies, 'stopping'> = {},
+  given: Partial<WireDependencies> & Pick<FleetDependencies, 'stopping' | 'lastList'> = {},
 ): Promise<Client<T>> {
   if (namesStore(target))
     return (await import('./fleet/open-fleet.js')).openFleetConnection(target, options, { host: hostname(), ...given })

@@ -1,12 +1,16 @@
 /** The admin page in Chromium when its requests are slow or fail, and when data change behind it. Needs a build. */
 import { expect } from 'chai'
 import { BehaviorSubject } from 'rxjs'
-import { type Client, json, op, type Peer, settings, sharedMap, text } from '../../../lib/index.js'
+import { type Client, json, op, Peer, settings, sharedMap, text } from '../../../lib/index.js'
 import { Lock, Queue, Schedule } from '../../../lib/recipes/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
-import { cleanUp, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
+import { cleanUp, later, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { steadyClock } from '../../support/steady-clock.js'
+import { failingStores } from '../../support/stores/outages.js'
 
 const textsOf = (selector: string) =>
   `[...document.querySelectorAll(${JSON.stringify(selector)})].map(each => each.textContent)`
@@ -27,9 +31,12 @@ describe('the controls of the admin page in a browser', function () {
     page.evaluate(`{
       const real = (window.realFetch ??= fetch)
       const instead = ${instead}
-      fetch = (url, init) => url.startsWith('-/api/${name}?') ? instead(() => real(url, init), init) : real(url, init)
+      fetch = (url, init) => url.startsWith('-/api/${name}?') ? instead(() => real(url, init), init, url) : real(url, init)
     }`)
   const HELD = 'pass => new Promise(resolve => { window.release = resolve }).then(pass)'
+
+  const GATEWAY = "new Response('', { status: 504 })"
+  const LOST = `async pass => (await pass(), ${GATEWAY})`
 
   async function review(path: string, value: string): Promise<void> {
     await go(`tree?path=${path}`)
@@ -55,7 +62,7 @@ describe('the controls of the admin page in a browser', function () {
     }
     builtFile('lib', 'monitoring', 'admin', 'page', 'main.js')
     browser = new Browser(file)
-    peer = (await openPeers(1, { historyKept: {} }))[0]!
+    peer = (await openPeers(1, { historyKept: {}, clock: steadyClock }))[0]!
     zk = await peer.client({ codec: text, sessionTimeoutMs: 40_000 })
     site = await serve(peer)
   })
@@ -128,7 +135,7 @@ describe('the controls of the admin page in a browser', function () {
     await review('/cut', 'two')
     await page.click('Save')
     await has('pre.text', ['two'])
-    await intercept('set', "async pass => (await pass(), new Response('', { status: 504 }))")
+    await intercept('set', LOST)
     await review('/cut', 'three')
     await page.click('Save')
     await page.shows('The change may have taken effect.')
@@ -136,6 +143,88 @@ describe('the controls of the admin page in a browser', function () {
     await page.click('Save')
     await has('pre.text', ['three'])
     expect((await zk.exists('/cut'))!.version).to.equal(2)
+  })
+
+  it('takes its own write without an answer for no conflict, so that the operator can take it back', async () => {
+    await zk.create('/doubt', '8')
+    await intercept('set', LOST)
+    await review('/doubt', '20')
+    await page.click('Save')
+    await page.shows('The change may have taken effect.')
+    await intercept('set', 'pass => pass()')
+    await page.click('Keep editing')
+    await page.fill('textarea', '8')
+    await page.click('Review changes')
+    await page.shows('Your changes to version 1')
+    await page.click('Save')
+    await has('pre.json', ['8'])
+    expect((await zk.exists('/doubt'))!.version).to.equal(2)
+  })
+
+  it('creates a znode once if the answer is lost and another server gets the next attempt', async () => {
+    await zk.create('/lost')
+    await go('tree?path=/lost')
+    await intercept(
+      'create',
+      `async (_, init, url) => (await realFetch(url.replace('attempt=', 'attempt=x'), init), ${GATEWAY})`,
+    )
+    await page.click('New child')
+    await page.fill('dialog input', 'child')
+    await page.click('Create')
+    await page.shows('It is safe to try it again.')
+    await intercept('create', 'pass => pass()')
+    await page.click('Create')
+    await page.shows('Created /lost/child.')
+    await go('tree?path=/lost')
+    await page.click('New child')
+    await page.fill('dialog input', 'child')
+    await page.click('Create')
+    await page.shows('The change is not made.')
+    await page.click('Cancel')
+  })
+
+  it('says that a change is made while the store is down, and lets the operator take it back', async () => {
+    const { store, setDown } = await failingStores['a folder that cannot be read']!()
+    const transport = tcp({ host: '127.0.0.1', port: 0, secret: 'the secret of this test' })
+    const own = await Peer.open({ store, transport, dataDir: ':memory:', bootstrap: 'single', logger: loggerWith() })
+    later(() => own.close())
+    later(() => setDown(false))
+    await (await own.client({ codec: text })).create('/retries', '8')
+    await page.close()
+    page = await browser!.open(`${(await serve(own)).url}#token=${TOKEN}`)
+    await page.until("location.hash === '#/members'")
+    await setDown(true)
+    for (const value of ['20', '21', '8']) {
+      await review('/retries', value)
+      await page.click('Save')
+      await page.shows('The change is made, but the store does not have it yet.')
+      await page.click('Close')
+      await has('pre.json', [value])
+    }
+  })
+
+  it('goes back to an earlier value of a znode whose deletion it has not seen yet', async () => {
+    await zk.create('/unseen', 'one')
+    await zk.set('/unseen', 'two')
+    await go('tree?path=/unseen')
+    await has('.history .name', ['two', 'one'])
+    await page.click('Pause')
+    await zk.delete('/unseen')
+    await page.click('Go back')
+    await page.shows('This creates the znode again')
+    await page.click('Write this value')
+    await page.shows('/unseen has the value of version 0 again.')
+    expect((await zk.get('/unseen')).value).to.equal('one')
+  })
+
+  it('says that the parent of a draft is deleted too, and creates both', async () => {
+    await zk.create('/gone/draft', 'one', { parents: true })
+    await review('/gone/draft', 'two')
+    await zk.delete('/gone', { recursive: true })
+    await page.click('Save')
+    await page.shows('has deleted this znode and its parent /gone')
+    await page.click('Create it with its parents')
+    await has('pre.text', ['two'])
   })
 
   it('keeps the draft of a znode that is deleted, and forgets it at Sign out', async () => {
@@ -163,7 +252,7 @@ describe('the controls of the admin page in a browser', function () {
     await intercept('value', 'pass => pass()')
     await has('pre.text', ['two'])
     await page.evaluate(
-      '{ const real = AbortSignal.timeout; AbortSignal.timeout = ms => real.call(AbortSignal, ms / 8) }',
+      '{ const real = AbortSignal.timeout; AbortSignal.timeout = ms => real.call(AbortSignal, ms / 25) }',
     )
     await intercept('check', '(_, { signal }) => new Promise((_, reject) => { signal.onabort = reject })')
     await review('/flaky', 'three')
@@ -179,6 +268,12 @@ describe('the controls of the admin page in a browser', function () {
     for (const [filter, name] of Object.entries(found)) {
       await go(`tree?${new URLSearchParams({ path: '/teams', filter })}`)
       await has('.children td a', [name])
+    }
+    const typed = { '/teams/team/ops': 'team%2Fops', 'teams/party🎉/': 'party%F0%9F%8E%89', '/teams/no/key': 'key' }
+    for (const [path, name] of Object.entries(typed)) {
+      await page.fill('[aria-label="Go to path"]', path)
+      await page.press('Enter')
+      await has('.crumbs [aria-current]', [name])
     }
     await go('tree?path=/teams')
     await has('.children td .soft .name', ['party🎉', 'team/ops'])
@@ -208,11 +303,10 @@ describe('the controls of the admin page in a browser', function () {
     ).to.equal(true)
     await go('tree?path=/users//x')
     await page.shows('not a valid znode path')
-    // A stall of this process is a true warning, so either verdict is right.
-    await page.until(`/^(Healthy|Needs attention),Live$/.test(${textsOf('header .badge')})`)
+    await has('header .badge', ['Healthy', 'Live'])
   })
 
-  it('puts back only the dead letters that were confirmed, and lists each one that it counts', async () => {
+  it('puts back and discards only the dead letters that were confirmed, and lists each one that it counts', async () => {
     const { queue, kill } = await queueWithLetters('/queues/mails')
     await kill(2, `${'a long error '.repeat(60)}and its end`)
     await go('queues?path=/queues/mails')
@@ -228,6 +322,11 @@ describe('the controls of the admin page in a browser', function () {
     await page.click('Discard')
     await page.click('Discard it')
     await has('.figures dd', ['2', '0', '0', '4'])
+    await page.click('Discard all')
+    await page.shows('Discard 4 dead letters?')
+    await kill(1)
+    await page.click('Discard them')
+    await has('.figures dd', ['2', '0', '0', '1'])
     await zk.delete('/queues/mails', { recursive: true })
   })
 
@@ -261,5 +360,19 @@ describe('the controls of the admin page in a browser', function () {
     await page.click('Resume queue')
     await page.click('Resume it')
     expect((await queue.take()).value).to.equal('unconfirmed')
+  })
+
+  it('purges no item that was running at the confirmation and has failed since', async () => {
+    const queue = new Queue(zk, '/queues/films')
+    await queue.put('confirmed', { delay: 600_000 })
+    await queue.put('running')
+    const running = await queue.take()
+    await go('queues?filter=films')
+    await page.click('Purge')
+    await page.shows('Delete 1 item of /queues/films?')
+    await running.retry({ delay: 0 })
+    await page.click('Delete them')
+    await has('td.number', ['1', '0', '0', '0'])
+    expect((await queue.take()).value).to.equal('running')
   })
 })

@@ -16,7 +16,7 @@ describe("an operator's change", function () {
     expect(JSON.parse((await (await serve(peer)).change('create', { path: '/a' })).text)).to.deep.equal({ path: '/a' })
   })
 
-  it('is in doubt while the store is down, also if the page repeats it', async () => {
+  it('has no warning if the store has it, and otherwise names the store', async () => {
     let isDown = false
     const real = new MemoryStore().open()
     const store: Store = {
@@ -36,12 +36,9 @@ describe("an operator's change", function () {
       ])
     const [stored, ended] = await create('/stored')
     expect([stored.text, ended.code, ended.stderr]).to.deep.equal(['{"path":"/stored-by-page"}', 0, ''])
-    const { mzxid } = await site.view('value', { path: '/stored-by-page' })
-    const set = () => site.change('set', { path: '/stored-by-page', version: '0', mzxid, attempt: 'a' }, 'new')
     isDown = true
-    const [first, [page, command]] = await Promise.all([set(), create('/late')])
-    expect([page.status, JSON.parse(page.text).isInDoubt, command.code]).to.deep.equal([503, true, 76])
+    const [page, command] = await create('/late')
+    expect([page.status, command.code]).to.deep.equal([200, 76])
     for (const message of [page.text, command.stderr]) expect(message).to.include('the store has not confirmed')
-    expect([first.status, (await set()).status]).to.deep.equal([503, 503])
   })
 })

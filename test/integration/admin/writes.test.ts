@@ -89,6 +89,23 @@ describe('a change by the admin page', function () {
     expect(outcomeOf(await site.change('set', { ...set, attempt: 'c' }, 'three'))).to.equal('409 BAD_VERSION')
   })
 
+  it('creates once if an attempt without an answer is repeated at another server, and only then', async () => {
+    const other = await serve(peer)
+    const create = { path: '/created', attempt: 'd' }
+    const answers = [
+      await site.change('create', create, 'one'),
+      await other.change('create', create, 'one'),
+      await other.change('create', { ...create, again: 'true' }, 'two'),
+      await other.change('create', { ...create, again: 'true' }, 'one'),
+    ]
+    const restore = { path: '/created', zxid: (await seen('/created')).mzxid, attempt: 'e' }
+    await zk.delete('/created')
+    answers.push(await site.change('restore', restore), await other.change('restore', restore))
+    answers.push(await other.change('restore', { ...restore, again: 'true' }))
+    const [exists, overtaken] = ['409 NODE_EXISTS', '409 BAD_VERSION']
+    expect(answers.map(outcomeOf)).to.deep.equal(['200', exists, exists, '200', '200', overtaken, '200'])
+  })
+
   it('gives a new znode the ACL of its parent, and no name with a space at its end', async () => {
     const acl = [{ scheme: 'digest', id: digestOf('ada:secret'), perms: 31 }]
     await zk.create('/secrets', '', { acl })
@@ -110,11 +127,13 @@ describe('a change by the admin page', function () {
       await site.ask('-/api/tree?path=/missing'),
       await site.change('set', { path: '/missing', version: '0', mzxid: '0x1' }),
       await site.change('delete', await seen('/parent')),
+      await site.change('create', { path: '/missing/child' }),
     ]
     expect(answers.map(({ text }) => JSON.parse(text).message)).to.deep.equal([
       'There is no znode /missing.',
       'Another client has deleted /missing.',
       '/parent has children. Delete them first.',
+      'The parent /missing does not exist.',
     ])
   })
 })

@@ -55,8 +55,6 @@ export interface MemberView {
 }
 
 export interface CrashView extends Crash {
-  /** Undefined unless the page has seen the member run. */
-  readonly host: string | undefined
   readonly isRecent: boolean
 }
 
@@ -289,13 +287,14 @@ export interface LimitView {
 /** The answer to a change that has taken effect. */
 export interface Changed {
   readonly path: string
-  /** Why the store may lack it. */
+  /** Why the store does not have it yet. */
   readonly warning: string | undefined
 }
 
 /** By the name in `-/api/NAME`. */
 export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | 'watches' | 'serviceNames' | 'work'> {
   readonly ensemble: EnsembleView
+  readonly locate: { readonly path: string | undefined }
   readonly activity: ActivityView
   readonly elections: ElectionsView
   readonly services: Rows<ServiceView>

@@ -38,7 +38,6 @@ export function takeTokenFromLink(): void {
 
 /** The server gives up on the ensemble sooner, and says why. */
 const READ_MS = 25_000
-const CHECK_MS = 8000
 const CHANGE_MS = 60_000
 
 /** @throws Failed */
@@ -71,6 +70,14 @@ export function read<Name extends keyof Answers>(name: Name, parameters: Paramet
   return answerTo(name, parameters, READ_MS)
 }
 
+/** Undefined if the znode does not exist. */
+export function presentValue(path: string): Promise<Answers['value'] | undefined> {
+  return read('value', { path }).catch((failure: Failure) => {
+    if (failure.code === 'NO_NODE') return undefined
+    throw failure
+  })
+}
+
 /** One write of the page (changes.ts). */
 export interface Change {
   readonly name:
@@ -81,6 +88,7 @@ export interface Change {
     | 'put-back'
     | 'put-back-all'
     | 'discard'
+    | 'discard-all'
     | 'pause'
     | 'resume'
     | 'purge'
@@ -95,7 +103,7 @@ export function send({ name, parameters, base64 = '' }: Change, more: Parameters
 
 /** Asks the instances that follow `path` about a value. A check that fails counts as unanswered. */
 export function check(path: string, base64: string): Promise<Verdict> {
-  return answerTo<Verdict>('check', { path }, CHECK_MS, base64).catch(({ message }: Failure) => {
+  return answerTo<Verdict>('check', { path }, READ_MS, base64).catch(({ message }: Failure) => {
     return { refusals: [], unanswered: [message], unused: [], warnings: [] }
   })
 }

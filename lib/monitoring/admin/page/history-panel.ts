@@ -1,6 +1,6 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
 import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.js'
-import { RETRY_MS, read } from './api.js'
+import { presentValue, RETRY_MS, read } from './api.js'
 import { showDialog } from './dialog.js'
 import { action, button, type Content, h, onAction, replace, update } from './dom.js'
 import { differenceOf, linesOf } from './value-editor.js'
@@ -110,7 +110,7 @@ export class HistoryPanel {
   async #restore(index: number): Promise<void> {
     const [path, row] = [this.#path, this.#rows[index]!]
     const { version } = row.state!
-    const current = this.#newest === 'deleted' ? undefined : await read('value', { path })
+    const current = await presentValue(path)
     const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
     const content = [h('p', {}, `This ${effect}, with these changes.`), changesOf(current, await this.#valueAt(row))]
     const seen = current && { version: `${current.version}`, mzxid: current.mzxid }

@@ -108,6 +108,13 @@ function lettersScreen(path: string): Screen {
     const write = writeOf('Put them back', 'Putting back…', change, 'The letters are put back.')
     showDialog(`Put back ${counted(dead, 'dead letter')}?`, effect, write)
   }
+  const discardAll = (): void => {
+    const { dead, upTo } = shown!.queue!
+    const effect = h('p', {}, 'This deletes their items. Letters that come from now on stay.')
+    const change = { name: 'discard-all', parameters: { path, limit: `${dead}`, upTo: upTo.letters } } as const
+    const write = writeOf('Discard them', 'Discarding…', change, 'The letters are discarded.')
+    showDialog(`Discard ${counted(dead, 'dead letter')}?`, effect, write)
+  }
   const discard = (id: string): void => {
     const { value = '' } = shown?.rows.find(letter => letter.id === id) ?? {}
     const effect = [
@@ -135,7 +142,12 @@ function lettersScreen(path: string): Screen {
     controlsFor(() => shown!.queue!),
   )
 
-  const all = button('Put back all', putBackAll, { class: 'push primary changes', hidden: true })
+  const all = h(
+    'div',
+    { class: 'row push changes', hidden: true },
+    button('Discard all', discardAll, { class: 'danger' }),
+    button('Put back all', putBackAll, { class: 'primary' }),
+  )
   const top = h('div', { class: 'row' }, title, all)
   return {
     element: h('div', { class: 'stack' }, top, depth, card(list, pages.element, progress)),

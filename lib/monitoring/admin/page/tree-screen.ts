@@ -1,5 +1,6 @@
 /** The tree at the left, and at the right the selected znode: its value, history, children, lock and stat. */
 import type { Failure, TreeView } from './answers.js'
+import { read } from './api.js'
 import { childrenPanel } from './children-panel.js'
 import { showDialog, showFirstValueDialog, showNewZnodeDialog } from './dialog.js'
 import { button, type Content, form, h, replace, update } from './dom.js'
@@ -104,7 +105,12 @@ function znodePanels(path: string) {
 
 function pathField(): HTMLElement {
   const input = h('input', { 'aria-label': 'Go to path', placeholder: 'Go to path', autocapitalize: 'off' })
-  const go = () => goTo(`/${input.value.trim().replace(/^\/|\/$/g, '')}`)
+  const go = async (): Promise<void> => {
+    const text = input.value
+    // The screen of the path shows why the server cannot answer.
+    const located = await read('locate', { text }).catch(() => undefined)
+    if (input.isConnected && input.value === text) goTo(located?.path ?? `/${text.trim().replace(/^\/|\/$/g, '')}`)
+  }
   return form(go, { class: 'finder' }, input)
 }
 

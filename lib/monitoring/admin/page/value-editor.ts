@@ -3,14 +3,15 @@
  *
  * - A save names the version that the difference was made against, so it never overwrites an unseen change.
  * - After a conflict the draft stays. The operator sees the other client's change, and decides.
+ * - After a save without an answer, the next review reads the znode. The editor's own write is no conflict.
  * - The review already asks the instances, so the operator sees their objections beside the difference.
  */
 import type { Failure, ValueView } from './answers.js'
-import { type Change, read } from './api.js'
+import { type Change, presentValue } from './api.js'
 import { button, type Content, h, replace } from './dom.js'
 import { difference } from './line-difference.js'
 import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.js'
-import { count, note, soft } from './widgets.js'
+import { count, failureNote, note, parentPath, soft, typed } from './widgets.js'
 import { Writer } from './writer.js'
 
 const LINES_SHOWN_MAX = 5000
@@ -29,10 +30,13 @@ export class ValueEditor {
   readonly #field = h('textarea', { rows: 14, spellcheck: 'false', autocapitalize: 'off' })
   readonly #alert = h('div', { role: 'alert' })
   /** The value that the draft started from, and the one that a save replaces. They differ after a conflict. */
-  readonly #origin: ValueView
+  #origin: ValueView
   /** Undefined once another client has deleted the znode. */
   #base: ValueView | undefined
+  #isParentGone = false
   #writer: Writer | undefined
+  /** The values in base64 that were offered for saving, with their writers. */
+  readonly #offered = new Map<Writer, string>()
 
   constructor(path: string, value: ValueView, form: Form, events: EditorEvents) {
     this.#path = path
@@ -52,7 +56,7 @@ export class ValueEditor {
     const label = h('label', {}, `New value as ${this.#form}`, this.#field)
     this.#show(
       label,
-      button('Review changes', () => this.#review(), { class: 'primary' }),
+      button('Review changes', () => this.#reviewDraft(), { class: 'primary' }),
     )
     this.#field.focus()
   }
@@ -61,6 +65,16 @@ export class ValueEditor {
     const cancel = button('Discard', () => this.#events.ended(false))
     replace(this.#alert)
     replace(this.element, content, this.#alert, h('div', { class: 'row' }, buttons, cancel))
+  }
+
+  /** The values whose save may have taken effect. */
+  get #inDoubt(): string[] {
+    return [...this.#offered].flatMap(([writer, base64]) => (writer.isInDoubt ? base64 : []))
+  }
+
+  #reviewDraft(): void {
+    if (this.#inDoubt.length === 0) return this.#review()
+    this.#reviewPresent().catch((failure: Failure) => replace(this.#alert, failureNote(failure)))
   }
 
   #review(): void {
@@ -74,16 +88,19 @@ export class ValueEditor {
     const [origin, base] = [fromBase64(this.#origin.base64), fromBase64(base64)]
     const isConflict = this.#base !== this.#origin
     const isSame = version !== undefined && toBase64(bytes) === (base64 ?? '')
-    const theirChange = version === undefined ? 'has deleted this znode' : `has written version ${version}`
+    const [deleted, recreate] = this.#isParentGone
+      ? [['has deleted this znode and its parent ', typed(parentPath(this.#path))], 'Create it with its parents']
+      : ['has deleted this znode', 'Create it again']
+    const theirChange = version === undefined ? deleted : `has written version ${version}`
     const title = isConflict
-      ? note('warn', 'Conflict.', `Another client ${theirChange}. Your draft is not saved.`)
+      ? note('warn', 'Conflict.', 'Another client ', theirChange, '. Your draft is not saved.')
       : h('h3', {}, `Your changes to version ${version}`)
     const theirs = [
       h('h3', {}, 'Their changes'),
       differenceOf(origin, base, this.#form),
       h('h3', {}, 'What overwriting changes'),
     ]
-    const verb = !isConflict ? 'Save' : version === undefined ? 'Create it again' : `Overwrite version ${version}`
+    const verb = !isConflict ? 'Save' : version === undefined ? recreate : `Overwrite version ${version}`
     const { element: answers, button: save } = isSame ? {} : this.#newWriter(toBase64(bytes), verb)
     this.#events.reviewing()
     this.#show(
@@ -99,24 +116,27 @@ export class ValueEditor {
     const [path, base] = [this.#path, this.#base]
     const change: Change =
       base === undefined
-        ? { name: 'create', parameters: { path }, base64 }
+        ? { name: 'create', parameters: { path, ...(this.#isParentGone && { parents: 'true' }) }, base64 }
         : { name: 'set', parameters: { path, version: `${base.version}`, mzxid: base.mzxid }, base64 }
     this.#writer = new Writer(this.element, {
       verb,
       progress: 'Saving…',
       change: () => change,
       done: () => this.#events.ended(true),
-      conflict: () => this.#showConflict(),
+      conflict: () => this.#reviewPresent(),
     })
+    this.#offered.set(this.#writer, base64)
     void this.#writer.checkAhead()
     return this.#writer
   }
 
-  async #showConflict(): Promise<void> {
-    this.#base = await read('value', { path: this.#path }).catch((failure: Failure) => {
-      if (failure.code === 'NO_NODE') return undefined
-      throw failure
-    })
+  /** Reviews the draft against the value that the znode has now. */
+  async #reviewPresent(): Promise<void> {
+    const present = await presentValue(this.#path)
+    // A parent that this page may not read exists.
+    this.#isParentGone = !present && !(await presentValue(parentPath(this.#path)).catch(() => true))
+    if (present?.mzxid !== this.#base?.mzxid) this.#base = present
+    if (present !== undefined && this.#inDoubt.includes(present.base64 ?? '')) this.#origin = this.#base!
     this.#review()
   }
 }

@@ -4,7 +4,7 @@
  * - The instances check the change. After an objection only a second button, "… anyway", writes it.
  * - While a change is in flight, the controls around it are disabled, because nothing can call it back.
  * - A change without an answer is sent again under the same id, for which the server gives the first outcome.
- *   If it still has no answer, the operator learns that it may have taken effect.
+ * - The operator learns which holds: the change is made, it is made but not stored yet, it is not made, or it may be.
  */
 import type { Verdict } from '../../../model/messages/consumers.js'
 import type { Changed, Failure } from './answers.js'
@@ -53,6 +53,11 @@ export class Writer {
     if (isForm) scope.addEventListener('input', () => this.#forgetCheck())
   }
 
+  /** Whether the last change may have taken effect. */
+  get isInDoubt(): boolean {
+    return this.#inDoubt !== undefined
+  }
+
   /** Asks the instances about a new value before the operator decides. */
   async checkAhead(): Promise<void> {
     const change = this.#write.change()
@@ -77,7 +82,7 @@ export class Writer {
     setBusy(true)
     try {
       const { warning } = await this.#send(change, checked !== undefined)
-      if (warning !== undefined) await showWarning('The store may lack this change', warning)
+      if (warning !== undefined) await showUnstored(warning)
       setBusy(false)
       replace(this.element)
       this.#write.done()
@@ -94,13 +99,14 @@ export class Writer {
     const id = this.#inDoubt?.id ?? crypto.getRandomValues(new Uint32Array(4)).join('-')
     for (let attempt = 1; ; attempt++) {
       try {
-        const changed = await send(change, { attempt: id, ...(isChecked && { checked: 'true' }) })
+        const flags = { ...(isChecked && { checked: 'true' }), ...(this.isInDoubt && { again: 'true' }) }
+        const changed = await send(change, { attempt: id, ...flags })
         this.#inDoubt = undefined
         return changed
       } catch (error) {
         if (!(error as Failure).isInDoubt) throw error
         this.#inDoubt = { change: text, id }
-        // If the server itself is in doubt, it has already waited for the ensemble and the store.
+        // If the server itself is in doubt, it has already waited for the ensemble.
         if (attempt === ATTEMPTS || !/^(?:NO_ANSWER|HTTP )/.test((error as Failure).code)) throw error
         await new Promise(resolve => setTimeout(resolve, RETRY_MS))
       }
@@ -113,8 +119,11 @@ export class Writer {
     if (failure.verdict !== undefined) this.#showVerdict(change, failure.verdict)
     else if (conflict !== undefined && CONFLICTS.includes(failure.code)) await conflict().catch(show)
     else show(failure)
-    if (this.#inDoubt === undefined) return
-    this.element.append(note('warn', 'The change may have taken effect.', 'It is safe to try it again.'))
+    if (failure.isInDoubt)
+      this.element.append(note('warn', 'The change may have taken effect.', 'It is safe to try it again.'))
+    else if (this.isInDoubt)
+      this.element.append(note('warn', 'This attempt has changed nothing.', 'The one before may have taken effect.'))
+    else if (failure.verdict === undefined) this.element.append(soft('The change is not made.'))
   }
 
   #showVerdict(change: Change, { refusals, unanswered, unused, warnings }: Verdict): void {
@@ -143,8 +152,13 @@ export class Writer {
   }
 }
 
+function showUnstored(why: string): Promise<void> {
+  const title = 'The change is made, but the store does not have it yet.'
+  return showWarning(title, ['It is in effect, and is stored as soon as the store answers.', soft('Details: ', why)])
+}
+
 /** Resolves when the operator has closed it. */
-export async function showWarning(title: string, text: string): Promise<void> {
+export async function showWarning(title: string, text: Content): Promise<void> {
   const close = button('Close', () => dialog.close(), { class: 'push' })
   const content = h('div', { class: 'stack' }, note('warn', title, text), h('div', { class: 'row' }, close))
   const dialog: HTMLDialogElement = h('dialog', { class: 'card', role: 'alertdialog', 'aria-label': title }, content)

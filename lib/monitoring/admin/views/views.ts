@@ -14,6 +14,7 @@ import type { Readers } from '../live-streams.js'
 import { badParameter, branchesIn, filterIn, pathIn, wholeNumberIn, zxidIn } from '../parameters.js'
 import type { ListTopic, MemberAnswer, Source } from '../source.js'
 import { activityView, electionsView, ensembleView } from './ensemble-view.js'
+import { locate } from './locate.js'
 import { locksView } from './lock-view.js'
 import { mergedSessions, mergedWatches } from './merged-lists.js'
 import { RecipeSearch } from './recipe-search.js'
@@ -164,6 +165,8 @@ function treeReader(name: string, query: URLSearchParams, filter: string): (read
       const path = pathIn(query)
       return reads => treeView(reads, { path, filter, offset })
     }
+    case 'locate':
+      return async ({ zk }) => ({ path: await locate(zk, query.get('text') ?? '') })
     case 'value': {
       const [path, zxid] = [pathIn(query), zxidIn(query)]
       return ({ zk }) => valueView(zk, path, zxid)

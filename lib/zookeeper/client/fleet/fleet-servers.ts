@@ -29,6 +29,8 @@ interface FleetServersDependencies {
   readonly member: string | undefined
   /** Aborts when the application begins to stop. */
   readonly stopping?: AbortSignal | undefined
+  /** Counts until the store answers. */
+  readonly lastList?: DynamicConfig | undefined
 }
 
 export class FleetServers implements Servers {
@@ -50,6 +52,7 @@ export class FleetServers implements Servers {
 
   constructor(deps: FleetServersDependencies) {
     this.#deps = deps
+    this.#recorded = deps.lastList
   }
 
   get bootstrapId(): string | undefined {

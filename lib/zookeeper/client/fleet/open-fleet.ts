@@ -27,6 +27,8 @@ import type { WireDependencies } from '../wire-dependencies.js'
 import { dialMember } from './dial-member.js'
 import { FleetServers, type OnStopped } from './fleet-servers.js'
 
+export { shownUrl } from '../../../store/store-url.js'
+
 const STOPPED =
   'the fleet of this store has stopped. Start a member. If a refused setting keeps your service from starting, ' +
   `run this with its variables: node -e "import('vivarium').then(v => v.start({ stopOnSignal: true }))"`
@@ -44,6 +46,8 @@ export interface FleetDependencies extends Pick<WireDependencies, 'clock' | 'ran
   readonly host?: string
   /** Aborts when the application begins to stop. */
   readonly stopping?: AbortSignal
+  /** A list that this process has read from the store before. It counts until the store answers. */
+  readonly lastList?: DynamicConfig | undefined
 }
 
 /** For tools that ask each member, without a session. */
@@ -79,6 +83,7 @@ export async function openFleetConnection<T = Uint8Array>(
     lease,
     member: options.member,
     stopping: given.stopping,
+    lastList: given.lastList,
   })
   const release = () => close().catch(error => wire.logger.warn('the store did not close cleanly', { error }))
   const named = { ...client, author: client.author ?? serviceAuthor(client.service, given.host) }
