@@ -126,12 +126,11 @@ td .error { min-width: 12rem; white-space: normal; }
   .bar, main { padding-inline: 0.75rem; }
   nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.4rem 0.45rem; }
   .card { padding: 0.8rem; }
-  .actions { flex-direction: column; }
   td:has(> .actions), table:has(.actions) th:last-child { position: static; }
   .finder { flex: 1 0 100%; }
   button, select { padding-inline: 0.55rem; }
   th, td { padding-inline: 0.3rem; }
-  td { font-size: 0.85rem; white-space: nowrap; }
+  td { font-size: 0.85rem; }
 }
 @media (forced-colors: active) {
   .badge, .note { border: 1px solid; }
@@ -232,13 +231,24 @@ pre.diff { padding-inline: 0; }
 .lanes text { fill: var(--card); font-size: 0.8rem; font-weight: 600; }
 
 @media (max-width: 40rem) {
-  .history thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
-  .history tbody tr { display: flex; flex-wrap: wrap; align-items: baseline; border-top: 1px solid var(--line); }
-  .history td { border: 0; }
-  .history td:nth-child(3) { max-width: 100%; }
-  .history td:last-child { margin-left: auto; }
+  /* Each row is a block whose cells wrap, so nothing needs sideways scrolling. */
+  .scroll table, .scroll tbody { display: block; min-width: 0; }
+  thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+  tbody tr { display: flex; flex-wrap: wrap; gap: 0 0.6rem; padding-block: 0.4rem; }
+  tbody tr + tr { border-top: 1px solid var(--line); }
+  tbody :is(th, td), td.number, td:has(.name), td .error { min-width: 0; max-width: 100%; text-align: left; }
+  tbody :is(th, td) { padding-block: 0.2rem; border: 0; white-space: normal; overflow-wrap: anywhere; }
+  tbody tr > :first-child, td:has(> .meter) { width: 100%; }
+  tbody tr:hover td { background: none; }
+  td:empty { display: none; }
+  td:not(:first-child, :has(> .actions))::before { content: attr(data-name); display: block; }
+  td::before { color: var(--soft); font-size: 0.75rem; }
+  td:has(> .actions) { margin-left: auto; align-self: end; }
+  .actions { flex-wrap: wrap; }
+  .history td:nth-child(3), .children td:nth-child(2) { width: 100%; max-width: 100%; }
+  .history td:first-child { width: auto; }
+  .history td:nth-child(2)::before, .history td:nth-child(3)::before { display: none; }
   .history .name { white-space: pre-wrap; }
-  .history .actions { flex-direction: row; }
 }
 @media (max-width: 56rem) {
   .columns, .pictures, .explorer { grid-template-columns: minmax(0, 1fr); }

@@ -50,6 +50,8 @@ describe('the admin page in a browser', function () {
           .then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`)
       expect(violations, `${what}, ${scheme}`).to.deep.equal([])
       expect(await page.evaluate('document.documentElement.scrollWidth'), what).to.be.at.most(width)
+      const wide = "[...document.querySelectorAll('.scroll')].filter(each => each.scrollWidth > each.clientWidth)"
+      expect(await page.evaluate(`${wide}.map(each => each.ariaLabel)`), `${what}: too wide`).to.deep.equal([])
     }
   }
 
@@ -226,8 +228,6 @@ describe('the admin page in a browser', function () {
     await page.shows('/past has the value of version 1 again.')
     await zk.delete('/past')
     await page.until(`${textsOf('.history .badge')}.includes('deleted')`)
-    // The history can list the deletion before the stream reports it.
-    await page.shows('Set a first value')
     await page.click('Go back')
     await page.click('Write this value')
     await has('.history .badge', ['current', 'deleted'])

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { json, type Peer } from '../../../lib/index.js'
+import { json, type Peer, settings } from '../../../lib/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import { root } from '../../support/built.js'
 import { cleanUp, openPeers, serve, TOKEN } from '../../support/peers/admin-site.js'
@@ -23,6 +23,7 @@ if (browserFile === undefined) throw new Error('Chromium is not installed')
 const screens = {
   page: ['members', 'per second'],
   tree: ['tree?path=/config/checkout', 'Go back'],
+  settings: ['settings', 'Keys of'],
   services: ['services', 'search-1'],
   locks: ['locks', '/jobs/import'],
   schedules: ['schedules', 'Europe/Berlin'],
@@ -49,7 +50,8 @@ try {
   // The browser's start would show in the latency of the first writes.
   await (await browser.open('about:blank')).evaluate('document.title')
   const peers = await openPeers(3, { ensemble: 'shop', historyKept: {} })
-  await openShop(peers[0]!)
+  const { zk } = await openShop(peers[0]!)
+  if (values.all !== undefined) await settings(zk, '/config/search', { defaults: { fuzzy: false } })
   const page = await browser.open(`${(await serve(peers[0]!)).url}#token=${TOKEN}`)
   await page.shows('Member 1')
   await write(peers, Number(values.seconds))

@@ -43,11 +43,13 @@ export function facts(pairs: readonly (readonly [string, Content])[]): HTMLEleme
   return h('dl', { class: 'facts' }, ...filled.map(([name, content]) => [h('dt', {}, name), h('dd', {}, content)]))
 }
 
-/** A heading that begins with `#` marks a numeric column. */
+/** A heading that begins with `#` marks a numeric column. On a phone, each cell shows its heading. */
 export function table(label: string, headings: readonly string[], rows: readonly (readonly Content[])[]): HTMLElement {
   const style = (column: number) => ({ class: headings[column]!.startsWith('#') && 'number' })
-  const head = headings.map((text, column) => h('th', { scope: 'col', ...style(column) }, text.replace(/^#/, '')))
-  const body = rows.map(row => h('tr', {}, ...row.map((cell, column) => h('td', style(column), cell))))
+  const names = headings.map(text => text.replace(/^#/, ''))
+  const head = names.map((name, column) => h('th', { scope: 'col', ...style(column) }, name))
+  const cellOf = (cell: Content, column: number) => h('td', { ...style(column), 'data-name': names[column] }, cell)
+  const body = rows.map(row => h('tr', {}, row.map(cellOf)))
   const whole = h('table', {}, h('thead', {}, h('tr', {}, head)), h('tbody', {}, body))
   return h('div', { class: 'scroll', role: 'group', 'aria-label': label, tabindex: 0 }, whole)
 }
