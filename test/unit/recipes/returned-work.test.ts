@@ -14,6 +14,7 @@ import {
   Observable,
   of,
   repeat,
+  Subject,
   take,
   takeUntil,
   tap,
@@ -331,6 +332,18 @@ describe('work that a function returns', () => {
     expect(values).to.deep.equal([1, 'done', new Date(0), 2])
   })
 
+  it("fails a schedule's run and a partition with the error of a subject", async () => {
+    const failing = (message: string) => () => {
+      const subject = new Subject<never>()
+      void sleep(100).then(() => subject.error(new Error(message)))
+      return subject.asObservable()
+    }
+    void resultOf((await Schedule.open(zk, '/schedule', EACH_SECOND)).run(failing('of the run')))
+    const partition = new Partition(zk, '/partition', 1).run(failing('of the share')).catch(error => error.message)
+    await ensemble.advance(10_000)
+    expect([lines.join().includes('of the run'), await partition]).to.deep.equal([true, 'of the share'])
+  })
+
   it('is subscribed to in the context of its own caller', async () => {
     const tenant = new AsyncLocalStorage<string>()
     const seen: unknown[] = []
@@ -430,14 +443,31 @@ describe('work that a function returns', () => {
       expect(rows).to.deep.equal([1, 2])
     })
 
-    it('does not wait for a subject, a store or an actor', async () => {
-      const subject = new BehaviorSubject(1)
+    for (const kind of ['subject', 'asObservable'])
+      it(`ends with a ${kind}, and fails with its error`, async () => {
+        const subjects: Subject<never>[] = []
+        const handle = () => {
+          const subject = new Subject<never>()
+          subjects.push(subject)
+          return kind === 'subject' ? subject : subject.asObservable()
+        }
+        void resultOf(queue.work(handle))
+        await ensemble.advance(1000)
+        subjects[0]!.error(new Error('the upload has failed'))
+        await ensemble.until(() => subjects.length === 2)
+        expect([await queue.size(), lines.join().includes('the upload has failed')]).to.deep.equal([1, true])
+        subjects[1]!.complete()
+        await ensemble.advance(1000)
+        expect(await queue.size()).to.equal(0)
+      })
+
+    it('does not wait for a store or an actor', async () => {
       const actor = { subscribe: () => expect.fail('subscribed'), getSnapshot() {}, '@@observable': () => actor }
       const store = { subscribe: () => expect.fail('subscribed'), getState() {}, '@@observable': () => store }
-      const results = [subject, subject.asObservable(), actor, store, expect(1).to.equal(1)]
-      await queue.putAll([2, 3, 4, 5])
+      const results = [actor, store, expect(1).to.equal(1)]
+      await queue.putAll([2, 3])
       await ensemble.run(resultOf(queue.work(() => results.pop(), { timeout: 0 })))
-      expect([await queue.size(), subject.observed, lines]).to.deep.equal([0, false, []])
+      expect([await queue.size(), lines]).to.deep.equal([0, []])
     })
   })
 

@@ -12,7 +12,7 @@ import { badArguments } from '../../../client/values/client-options.js'
 import { hasCode } from '../../../model/errors.js'
 import { TIMER_MS_MAX } from '../../../model/timing.js'
 import { isWhole } from '../../../platform/option-checks.js'
-import { isObservable, isUnfinished, refuseGenerator } from '../../../platform/returned-work.js'
+import { isObservable, isToAwait, refuseGenerator } from '../../../platform/returned-work.js'
 import { onAbort, waitFor } from '../../../platform/waits.js'
 import { PerPath } from '../../lease/per-path.js'
 import { checkNames } from '../../lease/recipe-options.js'
@@ -193,7 +193,7 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
   const call = async (): Promise<undefined> => {
     try {
       const result = await handler.call(item)
-      if (isUnfinished(result)) await handler.finish(() => runToEnd(result, lease, site.path))
+      if (isToAwait(result)) await handler.finish(() => runToEnd(result, lease, site.path))
     } catch (error) {
       if (!isInterruption(error, lease.ownSignal)) handler.failed(error, fields)
       throw error
