@@ -210,7 +210,9 @@ export class Schedule {
   #register(own: Job): () => void {
     const other = jobs.get(this.#zk, this.path)
     if (other !== undefined && !other.signal?.aborted) {
-      const hasSameTimes = other.cron === own.cron && other.timeZone === own.timeZone
+      // Each instance makes its own observable of a setting, so two of them cannot be compared.
+      const mayBeSame = other.name !== own.name && isObservable(other.cron) && isObservable(own.cron)
+      const hasSameTimes = (mayBeSame || other.cron === own.cron) && other.timeZone === own.timeZone
       if (!hasSameTimes || (other.job !== own.job && other.name === own.name))
         throw badArguments(`run: this client already runs a job at ${this.path}. Give each job its own path`, this.path)
     }

@@ -180,14 +180,28 @@ describe('a change of the expression of a schedule', () => {
 
   describe('a second job of one client at one path', () => {
     const job = () => undefined
-    const run = async (cron: string, work: ScheduledJob, signal?: AbortSignal, name?: string) =>
-      (await Schedule.open(zk, PATH, cron, { name })).run(work, { signal })
+    const run = async (
+      cron: string | Observable<string | undefined>,
+      work: ScheduledJob,
+      signal?: AbortSignal,
+      name?: string,
+    ) => (await Schedule.open(zk, PATH, cron, { name })).run(work, { signal })
 
     it('is refused', async () => {
       void resultOf(run(at(14), job))
       await ensemble.advance(100)
       for (const second of [() => run(at(15), job), () => run(at(14), () => 1), () => run(at(15), job, undefined, 'b')])
         expect((await refused(second(), 'BAD_ARGUMENTS')).message).to.include('its own path')
+    })
+
+    it('may have an observable of its own, if it has its own name', async () => {
+      const note: ScheduledJob = ({ due }) => runs.push(due.getUTCMinutes())
+      const ends: unknown[] = []
+      for (const name of ['a', 'b']) void resultOf(run(live(at(14)), note, undefined, name)).then(end => ends.push(end))
+      await ensemble.advance(100)
+      await refused(run(live(at(14)), note, undefined, 'b'), 'BAD_ARGUMENTS')
+      await until(15)
+      expect([runs, ends]).to.deep.equal([[14], []])
     })
 
     it('may stand for another process, and may follow a job that stops', async () => {
