@@ -9,7 +9,7 @@ import { isTtl } from '../../model/tree/znode.js'
 import { onAbort, pause } from '../../platform/waits.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
+import { untilDone, type WaitOptions, withClientTimeout } from '../lease/scope.js'
 import { SharedWork } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { type CountedZnode, checkTtlMark, lifeLeftForReadMs } from './counter-expiry.js'
@@ -69,13 +69,15 @@ export class Counter {
   async add(amount = 1, options: WaitOptions = {}): Promise<number> {
     if (!Number.isSafeInteger(amount))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${this.path}: amount must be a safe integer, not ${amount}`)
-    return withLimits(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
+    return withClientTimeout(this.#internals, `adding to ${this.path}`, options, signal =>
+      add(this.#znode, amount, signal),
+    )
   }
 
   /** The value, including every addition before this call. @example const total = await counter.get() */
   get(options: WaitOptions = {}): Promise<number> {
     const zk = this.#znode.zk.withCodec(count)
-    return withLimits(this.#internals, `reading ${this.path}`, options, signal =>
+    return withClientTimeout(this.#internals, `reading ${this.path}`, options, signal =>
       untilDone(this.#internals, signal, async () => {
         await zk.sync(this.path, { signal })
         try {

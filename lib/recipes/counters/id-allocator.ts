@@ -8,7 +8,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
-import { type WaitOptions, withLimits } from '../lease/scope.js'
+import { type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
 import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { IdBlocks } from './id-blocks.js'
@@ -74,8 +74,11 @@ export class IdAllocator {
    * @example const id = await ids.next({ timeout: 5_000 })
    */
   next(options: WaitOptions = {}): Promise<number> {
-    return withLimits(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
-      if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
+    const hasId = this.#waiting.size === 0 && this.#next <= this.#last
+    // An id of the current block needs no timer.
+    const limited = hasId ? withLimits : withClientTimeout
+    return limited(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
+      if (hasId) return this.#next++
       return new Promise<number>((resolve, reject) => {
         const waiter = { signal, resolve, reject }
         this.#work.join(signal)

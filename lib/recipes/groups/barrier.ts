@@ -12,7 +12,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { refuseUnknown } from '../../platform/ignored-options.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.js'
-import { stateWhere, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
+import { stateWhere, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
 const OPTIONS = { names: ['acl'], related: { call: 'Barrier.wait', names: ['signal', 'timeout'] } }
@@ -42,7 +42,7 @@ export class Barrier {
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */
   set(options: WaitOptions = {}): Promise<void> {
-    return withLimits(this.#internals, `setting ${this.path}`, options, async signal => {
+    return withClientTimeout(this.#internals, `setting ${this.path}`, options, async signal => {
       await untilDone(this.#internals, signal, async () => {
         const acl = await aclFor(this.#zk, this.path, signal, this.#acl)
         const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, acl, signal })
@@ -53,7 +53,7 @@ export class Barrier {
 
   /** Removes the barrier, if it is set, and so releases all waiters. @example await barrier.remove() */
   remove(options: WaitOptions = {}): Promise<void> {
-    return withLimits(this.#internals, `removing ${this.path}`, options, signal =>
+    return withClientTimeout(this.#internals, `removing ${this.path}`, options, signal =>
       untilDone(this.#internals, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
     )
   }

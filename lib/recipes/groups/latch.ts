@@ -18,7 +18,7 @@ import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { stateWhere, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
+import { stateWhere, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 /** Options of a `Latch`. */
@@ -77,7 +77,7 @@ export class Latch {
    * @example const left = await latch.countDown({ part: 'customers' })
    */
   countDown(options: PartOptions = {}): Promise<number> {
-    return withLimits(
+    return withClientTimeout(
       this.#internals,
       `counting down ${this.path}`,
       options,

@@ -31,7 +31,7 @@ export interface WaitOptions {
   /**
    * In ms. The call then rejects with OPERATION_TIMEOUT. With 0 it waits for no other process, and for the answers of
    * the ensemble at most 5 s.
-   * @default no limit
+   * @default no limit for a call that waits for other processes or ends a lease, and otherwise the client's `timeout`
    */
   readonly timeout?: number | undefined
 }
@@ -109,10 +109,11 @@ export async function withClientTimeout<R>(
   what: string,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<R>,
+  own: readonly string[] = [],
 ): Promise<R> {
-  checkNames(what, options, LIMIT_NAMES)
+  checkNames(what, options, [...LIMIT_NAMES, ...own])
   const { timeout = internals.queuedCalls.timeoutMs } = options
-  return withLimits(internals, what, { ...options, timeout }, work)
+  return withLimits(internals, what, { ...options, timeout }, work, own)
 }
 
 /** Returns the clean-up. */

@@ -9,7 +9,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { currentContext } from '../../platform/async-context.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { InUse } from '../lease/in-use.js'
-import { inDoubt, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
+import { inDoubt, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { sweepAbandoned } from './abandoned-limiters.js'
 import { KeySweeper } from './key-sweeper.js'
@@ -90,7 +90,7 @@ export class LimitedKeys {
 
   async reset(key: string, options: WaitOptions = {}): Promise<void> {
     const store = this.#store
-    await withLimits(this.internals, `resetting a key of ${store.path}`, options, signal =>
+    await withClientTimeout(this.internals, `resetting a key of ${store.path}`, options, signal =>
       untilDone(this.internals, signal, () => store.delete(store.pathOf(key), signal)),
     )
     this.#keys.get(key)?.clear()

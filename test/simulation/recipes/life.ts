@@ -10,6 +10,9 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import { Violation } from '../checkers/violation.js'
 
+/** A timeout that no run reaches. The client's own one would hide a write that never ends (K5). */
+export const PATIENT_MS = 24 * 3_600_000
+
 export interface LifeDependencies {
   readonly name: string
   readonly process: VirtualProcess

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { ClientInternals } from '../../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { inDoubt, unlessAborted, type WaitOptions, withLimits } from '../../lease/scope.js'
+import { inDoubt, unlessAborted, type WaitOptions, withClientTimeout, withLimits } from '../../lease/scope.js'
 import type { RateLimitDecision } from '../key-tokens.js'
 import type { Keys, KeysOptions } from '../limited-keys.js'
 import type { Rate } from '../token-record.js'
@@ -50,7 +50,7 @@ export class MemoryKeys implements Keys {
   }
 
   async reset(key: string, options: WaitOptions = {}): Promise<void> {
-    await withLimits(this.internals, `resetting a key of ${this.#counts.path}`, options, signal =>
+    await withClientTimeout(this.internals, `resetting a key of ${this.#counts.path}`, options, signal =>
       this.decide('reset', key, NO_RATE, 0, { signal }),
     )
   }

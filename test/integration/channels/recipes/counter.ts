@@ -218,7 +218,8 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     const zk = await bench.client(1, { timeout: 3_000, sessionTimeoutMs: 40_000 })
     const counter = new Counter(zk, PATH)
     bench.cut(1)
-    const failures = [failureOf(counter.add()), failureOf(counter.get())]
+    const limits = { timeout: 60_000 }
+    const failures = [failureOf(counter.add(1, limits)), failureOf(counter.get(limits))]
     await bench.settle()
     await bench.run(zk.close())
     expect((await bench.run(Promise.all(failures))).map(([code]) => code)).to.deep.equal(['CLOSED', 'CLOSED'])

@@ -4,7 +4,7 @@
  */
 import { Counter, IdAllocator } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
+import { type Life, PATIENT_MS } from '../life.js'
 import type { MakeTrial } from './trial.js'
 
 const PATH = '/recipes/counter'
@@ -21,7 +21,7 @@ export const counterTrial: MakeTrial = ({ chain, random, mayRepeat }) => {
     const amount = 1 + random.below(5)
     const before = value()
     const wentBack = chain.watchLoss(life.zk.session.id)
-    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : undefined
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : PATIENT_MS
     sum.possible += amount
     const total = await life.call(
       'add',
@@ -49,7 +49,9 @@ export const counterTrial: MakeTrial = ({ chain, random, mayRepeat }) => {
         if (random.withProbability(0.5))
           await Promise.all(Array.from({ length: 1 + random.below(3) }, () => add(life, counter)))
         else {
-          const id = await life.wait('next', limits => allocator.next(limits))
+          const id = await life.wait('next', limits =>
+            allocator.next({ ...limits, timeout: limits.timeout ?? PATIENT_MS }),
+          )
           if (id !== undefined && ids.has(id) && !(hasGoneBack && mayRepeat!()))
             throw new Violation('K11', `${life.name} gets ${id}, like another caller`)
           if (id !== undefined) ids.add(id)

@@ -4,6 +4,7 @@
  */
 import { Latch } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
+import { PATIENT_MS } from '../life.js'
 import type { MakeTrial } from './trial.js'
 
 const PATH = '/recipes/latch'
@@ -23,7 +24,9 @@ export const latchTrial: MakeTrial = ({ chain, random }) => {
         const latch = new Latch(life.zk, path, { count: PARTS.length })
         if (random.withProbability(0.5)) {
           const part = random.pick(PARTS)
-          const left = await life.wait('countDown', limits => latch.countDown({ ...limits, part }))
+          const left = await life.wait('countDown', limits =>
+            latch.countDown({ ...limits, timeout: limits.timeout ?? PATIENT_MS, part }),
+          )
           if (left === undefined || wentBack()) continue
           if (undone(path).includes(part)) throw new Violation('K9', `part ${part} of ${path} is lost`)
           if (left < undone(path).length) throw new Violation('K9', `${path} says that ${left} parts are left`)

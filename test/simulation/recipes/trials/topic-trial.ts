@@ -8,7 +8,7 @@ import type { Subscription } from 'rxjs'
 import { text } from '../../../../lib/client/values/codec.js'
 import { Topic, type TopicRecord } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
+import { type Life, PATIENT_MS } from '../life.js'
 import type { MakeTrial } from './trial.js'
 
 const PATH = '/recipes/topic'
@@ -84,7 +84,7 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
   }
 
   const publish = async (life: Life, topic: Topic<string>, value: string): Promise<void> => {
-    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : undefined
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : PATIENT_MS
     const isPublished = await life.call(
       'publish',
       () => topic.publish(value, { timeout }).then(() => true),
