@@ -33,7 +33,7 @@ export type LiveJobOption<T> = Observable<T> | ((provider: any) => Observable<T>
 export type OnLeaderOptions = Pick<LeadOptions, 'name' | 'acl' | 'layout'>
 
 /** The options of `@QueueWorker`: those of `Queue`, and these. */
-export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
+export interface QueueWorkerOptions<T = unknown> extends QueueOptions<T> {
   /** How many items this instance processes at once, from 1 to 1000. An observable may also emit 0. @default 1 */
   readonly concurrency?: number | LiveJobOption<number> | undefined
   /** The longest time for one item, in ms from 1, as in `Queue.work`. @default no limit */

@@ -19,7 +19,7 @@ import { compareEntries, deliveriesOf, entryPrefix, hashOf, nextNumber, priority
 export interface DeadLetter<T> {
   /** The id of the item. */
   readonly id: string
-  /** Undefined also if the client's codec cannot decode it. */
+  /** Undefined also if the codec or the schema refuses it. */
   readonly value: T | undefined
   readonly priority: number
   /** The reason that its last taker gave. */
@@ -36,7 +36,10 @@ const LETTERS_AT_ONCE = 20
 const LETTERS_PER_SLICE = 10 * LETTERS_AT_ONCE
 
 /** All letters, those of the highest priority first. */
-export async function readLetters<T>({ zk, layout }: QueueContext, inStep: InStep): Promise<DeadLetter<T>[]> {
+export async function readLetters<T>(
+  { zk, layout, itemCodec }: QueueContext,
+  inStep: InStep,
+): Promise<DeadLetter<T>[]> {
   const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
   const ids = (await inStep(signal => childrenOf(zk, layout.dead, signal))).sort(compareEntries)
@@ -49,7 +52,7 @@ export async function readLetters<T>({ zk, layout }: QueueContext, inStep: InSte
       Promise.all([
         answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
         answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
-        answered(internals, signal, () => zk.multiRead(valueReads, { signal })),
+        answered(internals, signal, () => zk.withCodec(itemCodec).multiRead(valueReads, { signal })),
       ]),
     )
     for (const [index, id] of some.entries()) {

@@ -1,5 +1,5 @@
 /**
- * How the earlier deliveries of an item have ended, and which of them count towards `deliveriesMax`.
+ * How the earlier deliveries of an item have ended, and which of them count towards its limit.
  * - A taker that returns an item, or stops gracefully, first writes the item's record in `returned/`.
  * - A delivery that left no record is lost: its process has died, stalled or was cut off. Any of its items may be the
  *   cause. So before losses make an item a dead letter, it is a suspect, which workers run alone (running-items.ts).
@@ -24,12 +24,24 @@ export interface DeliveryRecord {
   readonly excused: number
   /** Those that were lost since a handler last ran to its end. */
   readonly lost: number
+  /** Those of the excused ones that `postpone` has ended. They count under no limit. */
+  readonly postponed: number
 }
 
 /** From the first zxid until before the second, no taker held the item. Both are decimal. */
 type Wait = readonly [string, string]
 
+/** Where an item goes that a taker has returned. Views order the free items by it (queue-view.ts). */
+export interface RetryPosition {
+  /** The sequence number of the first item that was put later. */
+  readonly before: number
+  /** In ms since 1970. It orders the retries with one number. */
+  readonly due: number
+}
+
 export interface StoredRecord extends DeliveryRecord {
+  /** Undefined while the item has the position of its name. */
+  readonly retry?: RetryPosition | undefined
   /** The waits before its last deliveries. They tell a purge whether the item was running at its confirmation. */
   readonly waits: readonly Wait[]
 }
@@ -43,6 +55,8 @@ export interface DeliveryLimit {
   readonly deliveriesMax: number
   /** The application has set `deliveriesMax`, so every delivery counts. */
   readonly countsAll: boolean
+  /** If the application has set it, failures count only towards it, and losses only towards `deliveriesMax`. */
+  readonly attempts: number | undefined
 }
 
 interface RecordContext {
@@ -67,16 +81,33 @@ const REPEATED_LOSSES = 2
 /** With the default back-off, they cover at least four minutes. */
 const WAITS_MAX = 10
 
-const NO_DELIVERIES: EarlierDeliveries = { deliveries: 0, excused: 0, lost: 0, waits: [], isStored: false }
+const NO_DELIVERIES: EarlierDeliveries = {
+  deliveries: 0,
+  excused: 0,
+  lost: 0,
+  postponed: 0,
+  waits: [],
+  isStored: false,
+}
 
 /** How many deliveries count towards the limit, the next one included. */
 export function counted(earlier: DeliveryRecord, limit: DeliveryLimit): number {
-  return earlier.deliveries + 1 - (limit.countsAll ? 0 : afterFailure(earlier, limit).excused)
+  return earlier.deliveries + 1 - (limit.countsAll ? earlier.postponed : afterFailure(earlier, limit).excused)
+}
+
+/** Whether a failure of the next delivery makes the item a dead letter. */
+export function isLastAttempt(earlier: DeliveryRecord, limit: DeliveryLimit): boolean {
+  return counted(earlier, limit) >= (limit.attempts ?? limit.deliveriesMax)
+}
+
+/** Whether the item becomes a dead letter without a further delivery. */
+export function isExhausted(earlier: DeliveryRecord, limit: DeliveryLimit): boolean {
+  return counted(earlier, limit) > (limit.attempts ?? limit.deliveriesMax) || earlier.lost >= limit.deliveriesMax
 }
 
 /** An item beyond its limit is not run at all, so it is no suspect. */
 export function suspicionOf(earlier: DeliveryRecord, limit: DeliveryLimit): Suspicion {
-  if (earlier.lost === 0 || counted(earlier, limit) > limit.deliveriesMax) return 'none'
+  if (earlier.lost === 0 || isExhausted(earlier, limit)) return 'none'
   const lossesAlone = earlier.lost - lossesUntilSuspect(earlier, limit)
   return lossesAlone < 0 ? 'lost' : lossesAlone === 0 ? 'suspect' : 'lostAlone'
 }
@@ -90,10 +121,10 @@ export function isSuspect(earlier: DeliveryRecord, limit: DeliveryLimit): boolea
 }
 
 function lossesUntilSuspect(
-  { deliveries, excused, lost }: DeliveryRecord,
-  { deliveriesMax, countsAll }: DeliveryLimit,
+  { deliveries, excused, lost, postponed }: DeliveryRecord,
+  { deliveriesMax, countsAll, attempts }: DeliveryLimit,
 ): number {
-  const failures = deliveries - lost - (countsAll ? 0 : excused)
+  const failures = attempts === undefined ? deliveries - lost - (countsAll ? postponed : excused) : 0
   const untilLast = deliveriesMax - DELIVERIES_ALONE - failures
   // If every delivery counts, each further crash would use up one delivery of all the other items.
   return countsAll ? Math.max(1, Math.min(untilLast, REPEATED_LOSSES)) : Math.max(untilLast, REPEATED_LOSSES)
@@ -101,13 +132,24 @@ function lossesUntilSuspect(
 
 /** Losses are the item's own only if it was also lost while it ran alone. */
 export function afterFailure(earlier: DeliveryRecord, limit: DeliveryLimit): DeliveryRecord {
-  const { deliveries, excused, lost } = earlier
-  const outlived = lost > lossesUntilSuspect(earlier, limit) ? 0 : lost
-  return { deliveries: deliveries + 1, excused: excused + outlived, lost: 0 }
+  const { deliveries, excused, lost, postponed } = earlier
+  const outlived = limit.attempts === undefined && lost > lossesUntilSuspect(earlier, limit) ? 0 : lost
+  return { deliveries: deliveries + 1, excused: excused + outlived, lost: 0, postponed }
 }
 
-export function afterStop({ deliveries, excused, lost }: DeliveryRecord): DeliveryRecord {
-  return { deliveries: deliveries + 1, excused: excused + 1, lost }
+export function afterStop({ deliveries, excused, lost, postponed }: DeliveryRecord): DeliveryRecord {
+  return { deliveries: deliveries + 1, excused: excused + 1, lost, postponed }
+}
+
+/** The losses stay, because a handler that postpones its item has not run it. */
+export function afterPostponement(earlier: DeliveryRecord): DeliveryRecord {
+  return { ...afterStop(earlier), postponed: earlier.postponed + 1 }
+}
+
+/** Undefined for a record without a position, as release 0.12 writes it. */
+export function retryPositionIn(record: unknown): RetryPosition | undefined {
+  const { before, due } = Object(Object(record).retry)
+  return isWhole(before, 0, 2 ** 32) && Number.isFinite(due) ? { before, due } : undefined
 }
 
 /** Adds the wait that a claim has ended. */
@@ -151,7 +193,9 @@ export async function readDeliveries(
     const isValid = [stored.deliveries, stored.excused, stored.lost].every(each => isWhole(each, 0, deliveries))
     const record = isValid ? stored : NO_DELIVERIES
     const lost = record.lost + deliveries - record.deliveries
-    return { deliveries, excused: record.excused, lost, waits: waitsIn(record), isStored }
+    const { excused } = record
+    const postponed = isWhole(record.postponed, 0, excused) ? record.postponed : 0
+    return { deliveries, excused, lost, postponed, retry: retryPositionIn(record), waits: waitsIn(record), isStored }
   })
 }
 

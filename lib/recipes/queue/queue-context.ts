@@ -1,12 +1,12 @@
 /** The state that the parts of one queue share. */
 import type { LeaderTime } from '../lease/leader-time.js'
 import type { AnyClient } from '../lease/znodes.js'
-import type { DeliveryLimit } from './delivery-record.js'
 import type { QueueFolders } from './queue-folders.js'
 import type { QueueLayout } from './queue-layout.js'
+import type { QueueRules } from './queue-options.js'
 import type { SharedFinishes } from './shared-finishes.js'
 
-export interface QueueContext extends DeliveryLimit {
+export interface QueueContext extends QueueRules {
   /** Its writes do not wait for the store. A crash that undoes one at most delivers an item again. */
   readonly zk: AnyClient
   /** The application's client, for the writes that it takes as given: puts, results, and those of an operator. */

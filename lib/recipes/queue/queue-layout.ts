@@ -116,7 +116,7 @@ export function keyedEntry(
   hash: string,
 ): string {
   if ('until' in position) return delayedEntry(priority, position.until, `${random}~${hash}`)
-  return `${entryPrefix(priority)}${String(position.number).padStart(NUMBER_DIGITS, '0')}-${random}~${hash}`
+  return `${numberedEntry(priority, position.number)}-${random}~${hash}`
 }
 
 /** The hash of an item's key. Undefined without a key. */
@@ -139,6 +139,16 @@ export function compareEntries(a: string, b: string): number {
   if (a.length === b.length && a[PREFIX_LENGTH] !== '-' && b[PREFIX_LENGTH] !== '-') return compareText(a, b)
   const byPriority = compareText(a.slice(0, PREFIX_LENGTH), b.slice(0, PREFIX_LENGTH))
   return byPriority || compareNumbered(a, b, numberIn)
+}
+
+/** The sequence number of an item. 0 if it was put with a delay, or has another name. */
+export function numberOf(id: string): number {
+  return Number(id.slice(PREFIX_LENGTH, PREFIX_LENGTH + NUMBER_DIGITS)) || 0
+}
+
+/** The name that an item without a key would have with this number. */
+export function numberedEntry(priority: number, number: number): string {
+  return entryPrefix(priority) + String(number).padStart(NUMBER_DIGITS, '0')
 }
 
 function numberIn(id: string): string {

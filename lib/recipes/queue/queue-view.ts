@@ -17,7 +17,8 @@ import { childrenOf } from '../lease/znodes.js'
 import { createRecordFolder } from './delivery-record.js'
 import type { QueueContext } from './queue-context.js'
 import { sweepKeys } from './queue-keys.js'
-import { compareEntries, compareTakers, compareText, hashOf, type QueueLayout } from './queue-layout.js'
+import { compareTakers, compareText, delayOf, hashOf, type QueueLayout } from './queue-layout.js'
+import { type RecordedPosition, RetryOrder, readPositions } from './retry-order.js'
 
 const KEPT_MS = 10_000
 const SWEEP_AFTER_MS = 100
@@ -80,6 +81,9 @@ export class QueueView {
   readonly #takers: SortedNames
   /** The entries that are not taken. */
   readonly #free: SortedNames
+  readonly #order = new RetryOrder()
+  /** The items that have become free with a record, until that is read. Each change of an item gives it a new mark. */
+  readonly #unplaced: Map<string, symbol>
   readonly #folders: ReadonlyMap<string, Set<string> | SortedNames>
 
   constructor(
@@ -97,8 +101,10 @@ export class QueueView {
     this.#takers = new SortedNames(takers, compareTakers)
     this.#free = new SortedNames(
       entries.filter(name => !this.#taken.has(name)),
-      compareEntries,
+      this.#order.compare,
     )
+    this.#unplaced = new Map(returned.filter(name => this.#free.has(name)).map(name => [name, Symbol()]))
+    for (const name of entries) this.#order.added(name)
     this.#folders = new Map<string, Set<string> | SortedNames>([
       [layout.entries, this.#entries],
       [layout.taken, this.#taken],
@@ -118,6 +124,25 @@ export class QueueView {
   /** The items that can be taken, in order. */
   get free(): readonly string[] {
     return this.#isPaused ? [] : this.#free.sorted
+  }
+
+  /** Moves the retries among the free items to their positions. Call it before a choice of items. */
+  async placeRetries(context: QueueContext, signal: AbortSignal): Promise<void> {
+    if (this.free.length < 2 || this.#unplaced.size === 0) return
+    const marks = new Map(this.#unplaced)
+    const place = (id: string, position: RecordedPosition): void => {
+      if (!this.#free.has(id)) return
+      this.#free.delete(id)
+      this.#order.place(id, position)
+      this.#free.add(id)
+    }
+    await readPositions(context, [...marks.keys()], place, signal)
+    for (const [id, mark] of marks) if (this.#unplaced.get(id) === mark) this.#unplaced.delete(id)
+  }
+
+  /** False for an item that has come back since `placeRetries` began. It may belong behind the others. */
+  isPlaced(id: string): boolean {
+    return this.free.length < 2 || !this.#unplaced.has(id)
   }
 
   itemsOf(hash: string): string[] {
@@ -156,7 +181,16 @@ export class QueueView {
     else this.orphans.delete(name)
     if (names === this.#keys) this.#updateKey(name)
     else if (names === this.#entries || names === this.#taken) this.#updateKeyOf(name)
+    if (this.#free.has(name) && this.#returned.has(name)) this.#unplaced.set(name, Symbol())
+    else this.#unplaced.delete(name)
+    if (names === this.#entries && type === 'created') this.#order.added(name)
+    else if (names === this.#entries) this.#order.removed(name, this.#entries.size === 0)
+    else if (names === this.#delayed && type === 'deleted') this.#delayEnded(delayOf(name).id)
     return true
+  }
+
+  #delayEnded(id: string): void {
+    if (this.#entries.has(id) && this.#returned.has(id)) this.#order.delayEnded(id)
   }
 
   #updateKeyOf(id: string): void {

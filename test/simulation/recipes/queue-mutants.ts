@@ -34,7 +34,7 @@ export const queueMutants: readonly RecipeMutant[] = [
     scenario: lostAnswers,
     apply: () =>
       replaceMethod(QueueWriter.prototype, 'put', put => {
-        return function (this: QueueWriter<unknown>, puts, signal) {
+        return function (this: QueueWriter, puts, signal) {
           return put.call(
             this,
             puts.map(each => ({ ...each, signal })),
@@ -64,7 +64,7 @@ export const queueMutants: readonly RecipeMutant[] = [
     scenario: keys,
     apply: () =>
       replaceMethod(PutSteps.prototype, 'toSend', toSend => {
-        return function (this: PutSteps<unknown>, number) {
+        return function (this: PutSteps, number) {
           return toSend.call(this, number).filter(({ kind, path }) => kind !== 'set' || !path.includes('/keys/'))
         }
       }),

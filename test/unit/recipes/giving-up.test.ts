@@ -92,7 +92,7 @@ describe('a call of a recipe', () => {
   it('K5: Queue.take ends at its abort while an item becomes a dead letter', async () => {
     await new Queue(other, '/r').put(Buffer.from('no JSON'))
     const isDead = () => ensemble.peers.get(ensemble.leader()!)!.view.get('/r/dead')?.stat.numChildren === 1
-    await abortWhen(isDead, new Queue(zk.withCodec(json), '/r').take({ signal }))
+    await abortWhen(isDead, new Queue(zk.withCodec(json), '/r', { attempts: 1 }).take({ signal }))
   })
 
   it('K6: ends its back-off when the client closes between two sessions', async () => {

@@ -1,7 +1,7 @@
 /** The steps of the puts that share a write. Of several puts with one key, only the last has steps. */
 import { type MultiOp, op } from '../../../client/calls/transaction.js'
-import { codecOf, internalsOf } from '../../../client/session/client-internals.js'
-import { encodeValue, raw } from '../../../client/values/codec.js'
+import { internalsOf } from '../../../client/session/client-internals.js'
+import { raw } from '../../../client/values/codec.js'
 import type { Acl } from '../../../model/tree/acl.js'
 import type { TimeBounds } from '../../lease/leader-time.js'
 import { answered } from '../../lease/scope.js'
@@ -18,46 +18,38 @@ export interface CheckedPutOptions {
   readonly hash: string | undefined
 }
 
-export interface Put<T> extends CheckedPutOptions {
-  readonly values: readonly T[]
+export interface Put extends CheckedPutOptions {
   readonly signal: AbortSignal
-  /** The encoded values. Each put of a shared write has them. */
-  readonly data: readonly (Uint8Array | undefined)[] | undefined
+  /** The encoded values. */
+  readonly data: readonly (Uint8Array | undefined)[]
   /** Whether a transaction with its items has been sent. */
   isSent: boolean
 }
 
-export class PutSteps<T> {
+export class PutSteps {
   /** The client whose codec fits the steps. */
   readonly zk: AnyClient
   readonly #context: QueueContext
-  readonly #puts: readonly Put<T>[]
+  readonly #puts: readonly Put[]
   readonly #acl: Acl
   readonly #now: TimeBounds | undefined
-  /** For each put, the values of its steps. */
-  readonly #data: readonly (readonly unknown[])[]
   /** Makes the names of delayed items unique. */
   readonly #random: string | undefined
   #keys = new Map<string, KeyState>()
 
-  /** Rejects with the error of the codec. */
-  static async prepare<T>(context: QueueContext, puts: readonly Put<T>[], acl: Acl, signal: AbortSignal) {
+  static async prepare(context: QueueContext, puts: readonly Put[], acl: Acl, signal: AbortSignal) {
     const now = puts.some(({ delay }) => delay > 0) ? await context.time.now(signal) : undefined
     return new PutSteps(context, puts, acl, now)
   }
 
-  private constructor(context: QueueContext, puts: readonly Put<T>[], acl: Acl, now: TimeBounds | undefined) {
-    const { durableZk: zk, layout } = context
+  private constructor(context: QueueContext, puts: readonly Put[], acl: Acl, now: TimeBounds | undefined) {
+    const { durableZk: zk } = context
     this.#context = context
     this.#puts = puts
     this.#acl = acl
     this.#now = now
     this.#random = now && uuid(internalsOf(zk).random).slice(0, 8)
-    // A transaction has one codec, and neither the length of a delay nor a pointer is a value of it.
-    const isRaw = now !== undefined || puts[0]!.data !== undefined || puts[0]!.hash !== undefined
-    const encode = (value: T) => encodeValue(codecOf<T>(zk), value, layout.entries) ?? undefined
-    this.#data = puts.map(({ data, values }) => data ?? (isRaw ? values.map(encode) : values))
-    this.zk = isRaw ? zk.withCodec(raw) : zk
+    this.zk = zk.withCodec(raw)
   }
 
   /** Call it before `toSend`. Resolves with the number of items that the steps add, and of the keys in the queue. */
@@ -65,7 +57,7 @@ export class PutSteps<T> {
     const { zk, layout } = this.#context
     const internals = internalsOf(zk)
     const hashes = [...new Set(this.#puts.flatMap(({ hash }) => hash ?? []))]
-    const withoutKey = this.#puts.reduce((sum, { hash, values }) => sum + (hash === undefined ? values.length : 0), 0)
+    const withoutKey = this.#puts.reduce((sum, { hash, data }) => sum + (hash === undefined ? data.length : 0), 0)
     if (hashes.length === 0) return { added: withoutKey, keys: 0 }
     const [folder, keys] = await Promise.all([
       answered(internals, signal, () => zk.exists(layout.keys, { signal })),
@@ -90,15 +82,14 @@ export class PutSteps<T> {
     )
     let number = firstNumber
     let delayed = 0
-    return this.#puts.flatMap((put, index): MultiOp<unknown>[] => {
+    return this.#puts.flatMap((put): MultiOp<unknown>[] => {
       if (put.signal.aborted) return []
       put.isSent = true
-      const { priority, delay, hash } = put
-      const values = this.#data[index]!
+      const { priority, delay, hash, data: values } = put
       if (hash !== undefined) {
         if (last.get(hash) !== put) return []
         const key = this.#keys.get(hash)!
-        const value = { data: values[0] as Uint8Array | undefined, priority, delay, now }
+        const value = { data: values[0], priority, delay, now }
         const steps = putSteps(this.#context, key, value, { acl, number })
         if (steps.some(({ kind, path }) => kind === 'create' && path.startsWith(`${layout.entries}/`))) number++
         return steps

@@ -36,8 +36,8 @@ const SHARED_CONFLICTS_MAX = 2
 /** A put sweeps the keys when they are this many more than twice the items. */
 const UNUSED_KEYS_MAX = 16
 
-type Puts<T> = readonly Put<T>[]
-type Prepare<T> = (acl: Acl) => Promise<PutSteps<T>>
+type Puts = readonly Put[]
+type Prepare = (acl: Acl) => Promise<PutSteps>
 
 /** The queue at one moment. */
 interface Listing {
@@ -50,7 +50,7 @@ interface Listing {
   readonly stat: Stat
 }
 
-export class QueueWriter<T> {
+export class QueueWriter {
   readonly #context: QueueContext
   readonly #sizeMax: number
   readonly #waitsForRoom: () => void
@@ -78,7 +78,7 @@ export class QueueWriter<T> {
    * Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`.
    * @param waits false to resolve before the store has the write
    */
-  async put(puts: Puts<T>, signal: AbortSignal, waits = true): Promise<void> {
+  async put(puts: Puts, signal: AbortSignal, waits = true): Promise<void> {
     const context = waits ? this.#context : { ...this.#context, durableZk: this.#context.zk }
     const prepare = (acl: Acl) => PutSteps.prepare(context, puts, acl, signal)
     this.#freeSpace = 0
@@ -90,7 +90,7 @@ export class QueueWriter<T> {
     this.#freeSpace = this.#sizeMax - this.#size - countOf(puts)
   }
 
-  async #putUncontended(prepare: Prepare<T>, signal: AbortSignal): Promise<Attempt<void>> {
+  async #putUncontended(prepare: Prepare, signal: AbortSignal): Promise<Attempt<void>> {
     const { layout, folders } = this.#context
     const internals = internalsOf(this.#context.zk)
     const former = this.#receipt === undefined ? [] : [this.#receipt]
@@ -164,7 +164,7 @@ export class QueueWriter<T> {
     answered(internalsOf(zk), undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
   }
 
-  async #putReserved(puts: Puts<T>, prepare: Prepare<T>, signal: AbortSignal): Promise<void> {
+  async #putReserved(puts: Puts, prepare: Prepare, signal: AbortSignal): Promise<void> {
     const { zk, folders } = this.#context
     const hasKey = puts.some(({ hash }) => hash !== undefined)
     let conflicts = 0
@@ -184,12 +184,12 @@ export class QueueWriter<T> {
     }
   }
 
-  async #attempt(puts: Puts<T>, prepare: Prepare<T>, acl: Acl, signal: AbortSignal): Promise<void> {
+  async #attempt(puts: Puts, prepare: Prepare, acl: Acl, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
     const count = countOf(puts)
     // A full queue refuses without a write.
     const withoutKey = countOf(puts.filter(({ hash }) => hash === undefined))
-    if (this.#size + withoutKey > this.#sizeMax) this.#checkSize(await this.#list(signal), withoutKey)
+    if (this.#size + withoutKey > this.#sizeMax) await this.#checkSize(await this.#list(signal), withoutKey, signal)
     const items = await prepare(acl)
     const joining = { parents: [layout.puts], label: reservationLabel(count), data: '', acl, parentsExist: true }
     const reservation = (await createContenders(zk, joining, signal))[0]!
@@ -205,14 +205,14 @@ export class QueueWriter<T> {
   }
 
   /** Resolves when the items fit beside those of all earlier reservations. */
-  async #room(name: string, puts: Puts<T>, items: PutSteps<T>, signal: AbortSignal): Promise<Listing> {
+  async #room(name: string, puts: Puts, items: PutSteps, signal: AbortSignal): Promise<Listing> {
     const { zk, layout } = this.#context
     for (const retry = new Retry(internalsOf(zk), signal); ; ) {
       const listing = await this.#list(signal)
       const ahead = listing.ahead.get(name)
       if (ahead === undefined) throw this.#lost()
       const count = await this.#added(items, signal)
-      this.#checkSize(listing, count)
+      await this.#checkSize(listing, count, signal)
       if (count === 0 || listing.size + ahead + count <= this.#sizeMax) return listing
       const full = new ZooKeeperError('QUEUE_FULL', `${layout.root}: puts in flight have reserved all room`)
       if (puts.length > 1) throw full
@@ -224,7 +224,7 @@ export class QueueWriter<T> {
   }
 
   /** By how many items the write makes the queue longer. Call it after `#list`. */
-  async #added(items: PutSteps<T>, signal: AbortSignal): Promise<number> {
+  async #added(items: PutSteps, signal: AbortSignal): Promise<number> {
     const { added, keys } = await items.readKeys(signal)
     if (keys > 2 * this.#size + UNUSED_KEYS_MAX && !this.#isSweeping) void this.#sweep()
     return added
@@ -237,11 +237,15 @@ export class QueueWriter<T> {
     this.#isSweeping = false
   }
 
-  #checkSize({ size }: Listing, more: number): void {
+  async #checkSize({ size }: Listing, more: number, signal: AbortSignal): Promise<void> {
     if (more === 0 || size + more <= this.#sizeMax) return
-    const { root } = this.#context.layout
-    const message = `${root} has ${size} items, dead letters included. No room for ${more} more: sizeMax is`
-    throw new ZooKeeperError('QUEUE_FULL', `${message} ${this.#sizeMax}`, { path: root })
+    const { zk, layout } = this.#context
+    // The refusal stands without that number.
+    const dead = (await zk.exists(layout.dead, { signal }).catch(() => undefined))?.numChildren
+    const ofThem = dead === undefined ? 'dead letters included' : `${dead} of them dead`
+    const remedy = dead ? '. Remove the dead letters with discardAll(), or requeue them with putBackAll()' : ''
+    const message = `${layout.root} has ${size} items, ${ofThem}. No room for ${more} more: sizeMax is ${this.#sizeMax}`
+    throw new ZooKeeperError('QUEUE_FULL', message + remedy, { path: layout.root })
   }
 
   async #list(signal: AbortSignal): Promise<Listing> {
@@ -263,7 +267,7 @@ export class QueueWriter<T> {
     return { size: this.#size, number: nextNumber(entries.stat), ahead, stat: puts.stat }
   }
 
-  #write({ path, session }: OwnContender, items: PutSteps<T>, number: number, signal: AbortSignal): Promise<void> {
+  #write({ path, session }: OwnContender, items: PutSteps, number: number, signal: AbortSignal): Promise<void> {
     const { zk } = items
     const internals = internalsOf(zk)
     const write = inOneSession(internals, async () => {
@@ -279,6 +283,6 @@ export class QueueWriter<T> {
   }
 }
 
-function countOf(puts: Puts<unknown>): number {
-  return puts.reduce((sum, { values }) => sum + values.length, 0)
+function countOf(puts: Puts): number {
+  return puts.reduce((sum, { data }) => sum + data.length, 0)
 }

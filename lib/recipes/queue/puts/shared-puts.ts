@@ -7,8 +7,7 @@
  * - The writes of a backlog share their waits for the store. Each put still resolves only when the store has it.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.
  */
-import { codecOf, internalsOf } from '../../../client/session/client-internals.js'
-import { encodeValue } from '../../../client/values/codec.js'
+import { internalsOf } from '../../../client/session/client-internals.js'
 import { type ErrorCode, hasCode } from '../../../model/errors.js'
 import { currentContext, type InContext } from '../../../platform/async-context.js'
 import { NEVER_ABORTS, onAbort } from '../../../platform/waits.js'
@@ -30,20 +29,20 @@ const QUOTAS = '/zookeeper/quota'
 /** At the same moment, a put of the same size would be refused too. */
 const REFUSALS_OF_ALL: readonly ErrorCode[] = ['QUEUE_FULL', 'QUOTA_EXCEEDED', 'STORAGE_LOW', 'NO_AUTH']
 
-interface PutCall<T> extends Put<T> {
-  /** The codec and the spans of a put belong to its caller. */
+interface PutCall extends Put {
+  /** The spans of a put belong to its caller. */
   readonly inContext: InContext
   readonly resolve: (result?: Promise<void>) => void
   /** Stops listening to the signal. */
   readonly unlisten: () => void
 }
 
-export class SharedPuts<T> {
+export class SharedPuts {
   readonly #context: QueueContext
-  readonly #writer: QueueWriter<T>
-  readonly #commits = new GroupCommit<PutCall<T>>(calls => this.#round(calls))
+  readonly #writer: QueueWriter
+  readonly #commits = new GroupCommit<PutCall>(calls => this.#round(calls))
   /** The calls that have no result, and no write of their own. */
-  readonly #waiting = new WaitingPuts<PutCall<T>>()
+  readonly #waiting = new WaitingPuts<PutCall>()
   #waitsForRoom = false
   /** Resolves when the last put that is held back has joined the others. */
   #held: Promise<void> | undefined
@@ -62,7 +61,7 @@ export class SharedPuts<T> {
    * @param earlier other calls that must end first. Later puts wait too, to keep their order.
    */
   put(
-    values: readonly T[],
+    data: Put['data'],
     { priority, delay, hash }: CheckedPutOptions,
     signal: AbortSignal,
     earlier: Promise<unknown> | undefined,
@@ -73,19 +72,7 @@ export class SharedPuts<T> {
         reject(call.isSent ? inDoubt(signal.reason) : signal.reason)
       })
       const inContext = currentContext()
-      const data = this.#encode(values)
-      const call: PutCall<T> = {
-        values: [...values],
-        data,
-        priority,
-        delay,
-        hash,
-        signal,
-        isSent: false,
-        inContext,
-        resolve,
-        unlisten,
-      }
+      const call: PutCall = { data, priority, delay, hash, signal, isSent: false, inContext, resolve, unlisten }
       if (earlier === undefined && this.#held === undefined) return this.#add(call)
       const held = Promise.all([earlier, this.#held]).then(() => {
         if (this.#held === held) this.#held = undefined
@@ -95,14 +82,14 @@ export class SharedPuts<T> {
     })
   }
 
-  #add(call: PutCall<T>): void {
+  #add(call: PutCall): void {
     this.#waiting.add(call)
     this.#commits.add(call)
     if (this.#waitsForRoom) endIfWithoutWait(call.signal)
   }
 
   /** Ends when these calls have their results. Later calls may join its writes. */
-  async #round(calls: PutCall<T>[]): Promise<void> {
+  async #round(calls: PutCall[]): Promise<void> {
     const shareOf = await this.#measure(calls)
     let overtakes = false
     // A write that does not wait goes on in an outage. So only as many puts go ahead as waited at a confirmation.
@@ -119,12 +106,11 @@ export class SharedPuts<T> {
   }
 
   /** Resolves with a function for the part of a write that a put fills. */
-  async #measure(calls: readonly PutCall<T>[]): Promise<(put: Put<T>) => number> {
+  async #measure(calls: readonly PutCall[]): Promise<(put: Put) => number> {
     const { zk, layout, folders } = this.#context
     const bytes = stepBytes(zk, layout.root, folders.lastAcl)
     const bytesMax = batchBytesMax(zk)
-    const underQuota = (put: Put<T>) =>
-      Math.max(bytesOf(put, bytes) / bytesMax, put.values.length / ITEMS_MAX_UNDER_QUOTA)
+    const underQuota = (put: Put) => Math.max(bytesOf(put, bytes) / bytesMax, put.data.length / ITEMS_MAX_UNDER_QUOTA)
     const isOneWrite = calls.length === 1 || calls.reduce((sum, call) => sum + underQuota(call), 0) <= 1
     if (isOneWrite || (await mayHaveQuota(zk))) return underQuota
     // A client of `connect()` does not know its server's limit, and Apache ZooKeeper closes the connection above it.
@@ -134,27 +120,11 @@ export class SharedPuts<T> {
     return put => bytesOf(put, (bytes * dataMax) / bytesMax) / dataMax
   }
 
-  /** At the call, because the caller may change a value afterwards. Undefined if the put must go alone. */
-  #encode(values: readonly T[]): Put<T>['data'] {
-    const { zk, layout } = this.#context
-    const codec = codecOf<T>(zk)
-    try {
-      // A codec may reuse its buffer, so each result is copied.
-      return values.map(value => {
-        const data = encodeValue(codec, value, layout.entries)
-        return data === null ? undefined : new Uint8Array(data)
-      })
-    } catch {
-      // The put's own write reports the error.
-      return undefined
-    }
-  }
-
   /**
    * Resolves with whether one shared write has put the batch.
    * @param waits false to resolve before the store has that write
    */
-  async #write(batch: readonly PutCall<T>[], round: readonly PutCall<T>[], waits = true): Promise<boolean> {
+  async #write(batch: readonly PutCall[], round: readonly PutCall[], waits = true): Promise<boolean> {
     const calls = batch.filter(call => this.#waiting.all.has(call))
     if (calls.length === 1) await this.#writeAlone(calls[0]!, round)
     if (calls.length <= 1) return false
@@ -176,7 +146,7 @@ export class SharedPuts<T> {
     return true
   }
 
-  #settleWhenStored(calls: readonly PutCall<T>[]): void {
+  #settleWhenStored(calls: readonly PutCall[]): void {
     const { durability } = internalsOf(this.#context.zk)
     const stored = durability.stored(undefined).catch(error => Promise.reject(inDoubt(error)))
     for (const call of calls) this.#remove(call)
@@ -187,7 +157,7 @@ export class SharedPuts<T> {
     stored.then(settle, settle)
   }
 
-  async #writeAlone(call: PutCall<T>, round: readonly PutCall<T>[]): Promise<void> {
+  async #writeAlone(call: PutCall, round: readonly PutCall[]): Promise<void> {
     call.unlisten()
     this.#remove(call)
     const written = call.inContext(() => this.#writer.put([call], call.signal))
@@ -204,12 +174,12 @@ export class SharedPuts<T> {
     }
   }
 
-  #remove(call: PutCall<T>): void {
+  #remove(call: PutCall): void {
     this.#commits.delete(call)
     this.#waiting.delete(call)
   }
 
-  #settle(call: PutCall<T>, result: Promise<void>): void {
+  #settle(call: PutCall, result: Promise<void>): void {
     this.#remove(call)
     call.resolve(result)
   }
@@ -223,16 +193,16 @@ async function mayHaveQuota(zk: AnyClient): Promise<boolean> {
 }
 
 /** Whether a put has as many znodes as another one, and at least its bytes. */
-function needsAsMuch(put: Put<unknown>, other: Put<unknown>): boolean {
-  const isAlike = put.values.length === other.values.length && put.delay > 0 === other.delay > 0
+function needsAsMuch(put: Put, other: Put): boolean {
+  const isAlike = put.data.length === other.data.length && put.delay > 0 === other.delay > 0
   // A put with a key may need no room at all.
-  return isAlike && put.hash === undefined && put.data !== undefined && bytesOf(put, 0) >= bytesOf(other, 0)
+  return isAlike && put.hash === undefined && bytesOf(put, 0) >= bytesOf(other, 0)
 }
 
-/** The bytes of a put's steps. They are infinite if it must go alone. */
-function bytesOf({ data, delay, hash }: Put<unknown>, bytesOfStep: number): number {
+/** The bytes of a put's steps. */
+function bytesOf({ data, delay, hash }: Put, bytesOfStep: number): number {
   const steps = (hash === undefined ? 1 : KEYED_STEPS) + (delay === 0 ? 0 : 2)
-  return data?.reduce((sum, each) => sum + steps * bytesOfStep + (each?.length ?? 0), 0) ?? Number.POSITIVE_INFINITY
+  return data.reduce((sum, each) => sum + steps * bytesOfStep + (each?.length ?? 0), 0)
 }
 
 /** Each signal belongs to one call, so its listener goes with that call. */

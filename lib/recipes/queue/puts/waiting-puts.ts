@@ -7,7 +7,7 @@ import type { Put } from './put-steps.js'
 /** A put is large if its values have this many bytes on average. */
 const LARGE_BYTES = 8 * 1024
 
-export class WaitingPuts<Call extends Put<unknown>> {
+export class WaitingPuts<Call extends Put> {
   /** In the order of the calls. */
   readonly all = new Set<Call>()
   /** These maps give each put its number in that order. */
@@ -23,7 +23,7 @@ export class WaitingPuts<Call extends Put<unknown>> {
 
   add(call: Call): void {
     this.all.add(call)
-    this.#items += call.values.length
+    this.#items += call.data.length
     const number = this.#added++
     const alike = this.#byPriority.get(call.priority) ?? new Map<Call, number>()
     this.#byPriority.set(call.priority, alike.set(call, number))
@@ -32,7 +32,7 @@ export class WaitingPuts<Call extends Put<unknown>> {
 
   delete(call: Call): void {
     if (!this.all.delete(call)) return
-    this.#items -= call.values.length
+    this.#items -= call.data.length
     this.#small.delete(call)
     const alike = this.#byPriority.get(call.priority)!
     alike.delete(call)
@@ -71,10 +71,6 @@ export class WaitingPuts<Call extends Put<unknown>> {
 }
 
 /** A put with a key never counts as large, because a later value of its key must not overtake it. */
-function isLarge({ data, hash }: Put<unknown>): boolean {
-  return (
-    hash === undefined &&
-    data !== undefined &&
-    data.reduce((sum, each) => sum + (each?.length ?? 0), 0) >= data.length * LARGE_BYTES
-  )
+function isLarge({ data, hash }: Put): boolean {
+  return hash === undefined && data.reduce((sum, each) => sum + (each?.length ?? 0), 0) >= data.length * LARGE_BYTES
 }

@@ -70,7 +70,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
         throw new ZooKeeperError('CONNECTION_LOSS', 'the request was lost', { outcome: 'unknown' })
       },
     })
-    expect(await resultOf(new Queue(zk, '/queues/a').put(1n))).to.equal('CODEC_ERROR')
+    expect(await resultOf(new Queue(zk, '/queues/a').put('x'.repeat(2 ** 21)))).to.equal('DATA_TOO_LARGE')
     await bench.settle(1_000)
     expect(lost).to.be.above(1)
     expect(await zk.getChildren('/queues/a/puts')).to.deep.equal([])
@@ -110,7 +110,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     await queue.put('first')
     await drain(queue)
     for (let cutAfterMs = 0; cutAfterMs < 6; cutAfterMs += 0.5) {
-      const putting = queue.put(cutAfterMs)
+      const putting = queue.put(cutAfterMs, { timeout: 60_000 })
       await bench.advance(cutAfterMs)
       bench.cut(1)
       await bench.advance(3_000)

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
 import { json, op } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
+import { Barrier, Counter, IdAllocator, Latch, Queue, Topic } from '../../../../lib/recipes/index.js'
 import { upTo } from '../../../support/peers/observations.js'
 import { runTrials } from './random/lossy-restores.js'
 import { connectWorker } from './services/leases.js'
@@ -124,6 +124,31 @@ describe('a queue with a store', function () {
     for (const error of errors) expect(error.message).to.contain('store')
     fleet.heal()
   })
+
+  story(
+    "a put and the writes of other recipes end by the client's timeout, and `done` waits",
+    async (fleet, queue, zk) => {
+      await endOf(fleet, queue.put(1))
+      const item = await endOf(fleet, queue.take())
+      fleet.failStore(storeFaults.down)
+      let isDone = false
+      const done = item.done([op.create('/result')]).then(() => (isDone = true))
+      const calls = [
+        queue.put(2),
+        queue.putAll([3, 4], { delay: 1000 }),
+        new Topic(zk, '/topic').publish(1),
+        new Counter(zk, '/counter').add(),
+        new IdAllocator(zk, '/ids').next(),
+        new Barrier(zk, '/barrier').set(),
+        new Latch(zk, '/latch', { count: 2 }).countDown(),
+      ]
+      const ends = await endOf(fleet, Promise.all(calls.map(call => call.then(String, error => error.code))), 40_000)
+      await fleet.pass(10_000)
+      expect([ends, isDone]).to.deep.equal([calls.map(() => 'OPERATION_TIMEOUT'), false])
+      fleet.heal()
+      expect(await endOf(fleet, done, 40_000)).to.equal(true)
+    },
+  )
 
   story('K22: a repeated call that finds nothing to do waits for the store', async (fleet, _queue, zk) => {
     const queues = upTo(8).map(n => new Queue(zk, `/q${n}`))

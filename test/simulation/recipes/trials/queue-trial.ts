@@ -5,7 +5,7 @@
  */
 import { text } from '../../../../lib/client/values/codec.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import type { Life } from '../life.js'
+import { type Life, PATIENT_MS } from '../life.js'
 import { QueueItems } from '../queue-items.js'
 import { hold, leftIn } from '../work.js'
 import type { MakeTrial, TrialWorld } from './trial.js'
@@ -27,7 +27,7 @@ export async function putSome(
     const wentBack = chain.watchLoss(life.zk.session.id)
     const priority = random.pick([1, 100, 100])
     const delay = random.pick([0, 0, 0, 300])
-    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : undefined
+    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : PATIENT_MS
     let outcome: string | undefined = 'done'
     await life.call(
       'put',

@@ -1,6 +1,7 @@
 import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
 import { expect } from 'chai'
 import { BehaviorSubject, defer, Observable } from 'rxjs'
+import * as z from 'zod'
 import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
 import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.js'
 import {
@@ -222,6 +223,18 @@ describe('the jobs of a Nest application', () => {
       expect(log.lines).to.deep.equal([
         'error [Vivarium] Jobs.run failed path=/queues/mails error="Error: mailbox full"',
       ])
+    })
+
+    it('takes a schema, attempts and a back-off', async () => {
+      const seen: unknown[] = []
+      const options = { schema: z.string().transform(text => `<${text}>`), attempts: 2, backoff: 100 }
+      const worker = jobClass(QueueWorker('/queues/mails', options), item =>
+        seen.push(item.value) === 1 ? item.postpone(100) : Promise.reject(new Error('down')),
+      )
+      const queue = new Queue((await bootOn(1, [worker])).get(Client), '/queues/mails', options)
+      await queue.put('a')
+      await sleep(900)
+      expect([seen, await queue.discardAll()]).to.deep.equal([['<a>', '<a>', '<a>'], 1])
     })
 
     it('K21, K22: runs only the last value of a key, and nothing during a pause', async () => {

@@ -106,6 +106,16 @@ describe('the controls of a queue', () => {
     expect(await client.getChildren('/q/keys')).to.deep.equal([])
   })
 
+  it('R2: refuse puts beyond pendingCallsMax of their client, in all its queues', async () => {
+    const client = await ensemble.client<unknown>(1, { codec: json, pendingCallsMax: 20 })
+    const put = (n: number) => new Queue(client, n % 2 === 0 ? '/q' : '/r').put(n)
+    const puts = upTo(20).map(put)
+    await refused(put(21), 'OVERLOADED', 'not-applied')
+    await Promise.all(puts)
+    await put(22)
+    expect(await queue.size()).to.equal(11)
+  })
+
   it('follow the order of their calls, also if those are not awaited', async () => {
     const other = new Queue(zk.chroot('/q'), '/', { sizeMax: 40_000 })
     await Promise.all([queue.pause(), other.resume()])

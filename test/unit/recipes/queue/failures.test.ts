@@ -154,8 +154,9 @@ describe('K18: the failures of a queue', () => {
   })
 
   it('run a suspect alone, but no item that has thrown or has three deliveries left, and time no slot out for it', async () => {
-    await queue.putAll(range(5))
+    await queue.put(0)
     for (const _ of range(3)) await (await queue.take()).retry()
+    await queue.putAll([1, 2, 3, 4])
     await lose(1, 7)
     await lose(2, 8)
     const began = ensemble.clock.now()
@@ -234,6 +235,30 @@ describe('K18: the failures of a queue', () => {
       expect(await beginnings(['/q'], { deliveriesMax })).to.deep.equal([[0, 0]])
     })
 
+  for (const attempts of [1, 12])
+    it(`end an item after ${attempts} attempts, whatever stops and crashes it has had`, async () => {
+      queue = new Queue(zk, '/q', { attempts })
+      await queue.put(0)
+      await rollOut(3, obey, { attempts })
+      await lose(0, 9)
+      expect(await failuresLeft()).to.equal(attempts)
+    })
+
+  for (const attempts of [1, 50])
+    it(`end only the item that crashes its workers, after 10 crashes, with ${attempts} attempts`, async () => {
+      await queue.putAll([0, 'fatal', ...range(6)])
+      expect(await crashLoop(['/q'], { attempts })).to.equal(10)
+      expect([await dead(), await queue.size()]).to.deep.equal([['fatal'], 1])
+    })
+
+  for (const options of [{}, { attempts: 2 }, { deliveriesMax: 2 }])
+    it(`do not include a postponement, with ${JSON.stringify(options)}`, async () => {
+      queue = new Queue(zk, '/q', options)
+      await queue.put(0)
+      for (const n of range(12)) await (await queue.take()).postpone(n % 2 === 0 ? 0 : 100)
+      expect(await failuresLeft()).to.equal(options.attempts ?? options.deliveriesMax ?? 10)
+    })
+
   it('include stops if deliveriesMax is given', async () => {
     await queue.put(0)
     await rollOut(3, obey, { deliveriesMax: 2 })
@@ -247,8 +272,9 @@ describe('K18: the failures of a queue', () => {
   })
 
   it('need no record to return or finish an item', async () => {
-    await queue.putAll(range(2))
+    await queue.put(0)
     await (await queue.take()).retry()
+    await queue.put(1)
     const item = await queue.take()
     await zk.delete('/q/returned', { recursive: true })
     await item.done()

@@ -1,0 +1,137 @@
+/** The options of a `Queue`, their checks, and the codecs and the back-off that follow from them. */
+import { callbackLog } from '../../client/session/callback.js'
+import { codecOf, internalsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { type Codec, json, raw } from '../../client/values/codec.js'
+import {
+  checkSchema,
+  type StandardSchema,
+  withoutSchema,
+  withoutUpdates,
+  withSchema,
+} from '../../client/values/schema.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { isBytes } from '../../model/is-bytes.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { backOff } from '../../platform/waits.js'
+import type { RecipeOptions } from '../lease/recipe-options.js'
+import type { AnyClient } from '../lease/znodes.js'
+import type { DeliveryLimit } from './delivery-record.js'
+
+/** A Standard Schema of zod, valibot or arktype, with the types of its output and of its input. */
+export type ItemSchema<Output, Input = unknown> = StandardSchema<Output> & {
+  readonly '~standard': { readonly types?: { readonly input: Input } | undefined }
+}
+
+/** Options of a `Queue`. */
+export interface QueueOptions<T = never, Input = unknown> extends RecipeOptions {
+  /**
+   * Checks each item, on top of the client's codec, or of `json` if that is `raw`. `put` takes the schema's input, and
+   * rejects an invalid one with INVALID_DATA. Takers get its output. It does not apply to the steps of `done`.
+   *
+   * @example new Queue(zk, '/queues/mails', { schema: z.object({ to: z.email() }) })
+   * @default none
+   */
+  readonly schema?: ItemSchema<T, Input> | undefined
+  /**
+   * After this many failures, an item becomes a dead letter. At least 1. Graceful stops and `postpone` do not count.
+   * Crashes have their own limit of 10 in a row. It excludes `deliveriesMax`. @default 10
+   */
+  readonly attempts?: number | undefined
+  /**
+   * How long a failed item waits, in ms. A function gets the number of the failure, from 1. If it throws or returns no
+   * such time, that is logged, and the default applies.
+   *
+   * @example { attempts: 30, backoff: failures => Math.min(1000 * 2 ** failures, 3_600_000) }
+   * @default 1 s, doubling up to a minute
+   */
+  readonly backoff?: number | ((failures: number) => number) | undefined
+  /**
+   * After this many deliveries without `done()`, an item becomes a dead letter. At least 1. Stops and crashes count
+   * too, and only `postpone` does not. @default none: see `attempts`
+   */
+  readonly deliveriesMax?: number | undefined
+  /**
+   * The most items in the queue, dead letters included, from 1 to 40,000. ZooKeeper's own clients cannot list more.
+   * `put` rejects with QUEUE_FULL at the limit, also if many processes put at once. @default 10_000
+   */
+  readonly sizeMax?: number | undefined
+}
+
+export interface QueueRules extends DeliveryLimit {
+  readonly sizeMax: number
+  readonly itemCodec: Codec<unknown>
+  /** For the steps of `done`. */
+  readonly resultCodec: Codec<unknown>
+  /** In ms. */
+  readonly backoff: (failures: number) => number
+}
+
+export const QUEUE_OPTIONS = ['schema', 'attempts', 'backoff', 'deliveriesMax', 'sizeMax']
+
+const SIZE_MAX = 40_000
+const DELIVERIES_MAX = 10
+const DELAY_MS_MAX = 10 * 365 * 24 * 3_600_000
+const FIRST_RETRY_MS = 1000
+const LONGEST_RETRY_MS = 60_000
+
+/** The results of a raw client whose items are JSON. */
+const bytesOrJson: Codec<unknown> = { ...json, encode: value => (isBytes(value) ? raw : json).encode(value as never) }
+
+/** Throws BAD_ARGUMENTS. */
+export function rulesOf(zk: AnyClient, path: string, options: QueueOptions<unknown>): QueueRules {
+  const { schema, attempts, deliveriesMax = DELIVERIES_MAX, sizeMax = 10_000 } = options
+  const countsAll = options.deliveriesMax !== undefined
+  for (const [name, limit] of Object.entries({ deliveriesMax, attempts }))
+    if (limit !== undefined && (!Number.isInteger(limit) || limit < 1))
+      throw badArguments(`Queue: ${name} must be a whole number from 1`, path)
+  if (attempts !== undefined && countsAll)
+    throw badArguments('Queue: attempts counts failures, and deliveriesMax counts crashes too. Set only one', path)
+  if (!isWhole(sizeMax, 1, SIZE_MAX))
+    throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
+  const backoff = backoffOf(zk, path, options.backoff)
+  return { attempts, deliveriesMax, countsAll, sizeMax, backoff, ...codecsOf(codecOf(zk), path, schema) }
+}
+
+function codecsOf(
+  ofClient: Codec<unknown>,
+  path: string,
+  schema: StandardSchema<unknown> | undefined,
+): Pick<QueueRules, 'itemCodec' | 'resultCodec'> {
+  const resultCodec = withoutSchema(ofClient)
+  if (schema === undefined) return { itemCodec: withoutUpdates(ofClient), resultCodec }
+  try {
+    checkSchema('Queue', schema)
+  } catch (error) {
+    throw error instanceof ZooKeeperError ? badArguments(error.reason, path) : error
+  }
+  // The client may come from another copy of this package, so the name tells its codec.
+  return ofClient === resultCodec && ofClient.name === raw.name
+    ? { itemCodec: withoutUpdates(withSchema(json, schema)), resultCodec: bytesOrJson }
+    : { itemCodec: withoutUpdates(withSchema(ofClient, schema)), resultCodec }
+}
+
+function backoffOf(zk: AnyClient, path: string, option: QueueOptions['backoff']): QueueRules['backoff'] {
+  const usual = (failures: number) => backOff(failures - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
+  if (option === undefined) return usual
+  if (typeof option !== 'function') {
+    checkDelay('Queue', option, 'backoff')
+    return () => option
+  }
+  return failures => {
+    try {
+      const ms = option(failures)
+      checkDelay('Queue', ms, 'the result of backoff')
+      return ms
+    } catch (error) {
+      callbackLog(internalsOf(zk)).failed({ what: 'the backoff of a queue', path }, error)
+      return usual(failures)
+    }
+  }
+}
+
+/** Throws BAD_ARGUMENTS unless the delay is from 0 ms to ten years. */
+export function checkDelay(call: string, delay: unknown, name = 'delay'): void {
+  if (typeof delay === 'number' && delay >= 0 && delay <= DELAY_MS_MAX) return
+  throw badArguments(`${call}: ${name} must be from 0 to ${DELAY_MS_MAX} ms`)
+}
