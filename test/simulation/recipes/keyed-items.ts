@@ -1,6 +1,7 @@
 /**
  * K21 and K22: the keys of a queue, as its callers know them, compared with the one committed sequence.
  * Each put has a value of its own. The sequence says which is the last of its key, and what each claim has found.
+ * K18: a postponement holds for its delay, and is no failure.
  */
 import { nameOf, parentOf } from '../../../lib/model/tree/path.js'
 import type { QueueItem } from '../../../lib/recipes/index.js'
@@ -18,7 +19,21 @@ export interface KeyedPut {
   state: 'called' | 'refused' | 'committed'
   /** A taker has called `done` on a delivery of this value. */
   hasRun: boolean
+  /** A taker has called `fail` on one. */
+  hasFailed: boolean
+  /** How many of its deliveries `postpone` has ended, and the world's time before which it must not run again. */
+  postponed: number
+  postponedUntil: number
 }
+
+/** A call of `purge` or `discardAll` that is in flight, or whose outcome is unknown. */
+interface Removal {
+  readonly state: State
+  /** By item, the values that were in that state at the confirmation. Undefined if the call has none. */
+  confirmed: ReadonlyMap<string, KeyedPut | undefined> | undefined
+}
+
+type State = 'queued' | 'running' | 'dead'
 
 interface Key {
   last: KeyedPut | undefined
@@ -39,8 +54,8 @@ interface Claim {
 }
 
 export class KeyedItems {
-  /** The calls of `purge` that are in flight, or whose outcome is unknown. */
-  purges = 0
+  readonly #removals = new Set<Removal>()
+  readonly #deliveriesMax: number
   readonly #chain: Chain
   readonly #root: string
   readonly #puts: KeyedPut[] = []
@@ -48,7 +63,8 @@ export class KeyedItems {
   /** By the path of the lease. */
   readonly #claims = new Map<string, Claim>()
 
-  constructor(chain: Chain, root: string) {
+  constructor(chain: Chain, root: string, deliveriesMax: number) {
+    this.#deliveriesMax = deliveriesMax
     this.#chain = chain
     this.#root = root
   }
@@ -69,7 +85,8 @@ export class KeyedItems {
   }
 
   newPut(terms: Pick<KeyedPut, 'key' | 'priority' | 'dueAt' | 'caller'>): KeyedPut {
-    const put: KeyedPut = { ...terms, value: `${this.#puts.length}`, state: 'called', hasRun: false }
+    const untouched = { hasRun: false, hasFailed: false, postponed: 0, postponedUntil: 0 }
+    const put: KeyedPut = { ...terms, ...untouched, value: `${this.#puts.length}`, state: 'called' }
     this.#puts.push(put)
     return put
   }
@@ -102,17 +119,24 @@ export class KeyedItems {
     if (deliveries > claim.claims) throw new Violation('K21', `${value} counts the deliveries of an older value`)
     if (priority !== put.priority) throw new Violation('K21', `${value} has the priority of an older value`)
     if (now !== undefined && now < put.dueAt) throw new Violation('K21', `${value} runs ${put.dueAt - now} ms early`)
+    if (now !== undefined && now < put.postponedUntil)
+      throw new Violation('K18', `${value} runs ${put.postponedUntil - now} ms before the end of its postponement`)
+  }
+
+  /**
+   * Allows the removal of items in this state, until the returned function is called.
+   * @param isConfirmed allows it only for the values that are in that state now
+   */
+  allowRemoval(state: State, isConfirmed: boolean): () => void {
+    const confirmed = isConfirmed ? new Map(this.#keysIn(state).map(({ id, last }) => [id!, last])) : undefined
+    const removal = { state, confirmed }
+    this.#removals.add(removal)
+    return () => this.#removals.delete(removal)
   }
 
   /** Returns a check for the end of a call that must change all items in this state. */
-  expectChangeOf(call: string, state: 'queued' | 'dead'): () => void {
-    const stateOf = (id: string) => {
-      if (this.#names('dead').includes(id)) return 'dead'
-      return this.#names(`entries/${id}`).length > 0 ? 'running' : 'queued'
-    }
-    const before = [...this.#keys.values()].flatMap(key =>
-      key.id !== undefined && stateOf(key.id) === state ? { key, changes: key.changes } : [],
-    )
+  expectChangeOf(call: string, state: State): () => void {
+    const before = this.#keysIn(state).map(key => ({ key, changes: key.changes }))
     return () => {
       const left = before.find(({ key, changes }) => key.changes === changes)
       if (left !== undefined) throw new Violation('K22', `${call} has left ${left.key.id}`)
@@ -137,12 +161,11 @@ export class KeyedItems {
         continue
       }
       key.removals++
-      const isDead = deletes(`${this.#root}/dead`, id)
-      if (key.cancels === 0 && (isDead || this.purges === 0))
-        throw new Violation('K22', `${last!.value} is removed, and no call has asked for that`)
+      if (key.cancels === 0) this.#checkRemoval(id, last!, deletes(`${this.#root}/dead`, id) ? 'dead' : 'queued')
     }
     for (const [name, { id, put }] of items) this.#found(this.key(name), id, put)
     for (const { type, path } of own) {
+      if (type === 'created' && parentOf(path) === `${this.#root}/dead`) this.#checkDeath(nameOf(path))
       const key = [...this.#keys.values()].find(({ id }) => parentOf(path) === `${this.#root}/entries/${id}`)
       if (type === 'created' && key !== undefined)
         this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused })
@@ -152,9 +175,35 @@ export class KeyedItems {
 
   /** A restore has lost some puts, and has brought back some items that were done. */
   wentBack(): void {
+    for (const removal of this.#removals) removal.confirmed = undefined
+    for (const put of this.#puts) put.postponedUntil = 0
     const items = this.#items()
     for (const [name, key] of this.#keys)
       Object.assign(key, { id: items.get(name)?.id, last: items.get(name)?.put, claims: Number.POSITIVE_INFINITY })
+  }
+
+  #checkRemoval(id: string, put: KeyedPut, state: State): void {
+    const calls = [...this.#removals].filter(removal => removal.state === state)
+    if (calls.length === 0) throw new Violation('K22', `${put.value} is removed, and no call has asked for that`)
+    if (calls.every(({ confirmed }) => confirmed !== undefined && confirmed.get(id) !== put))
+      throw new Violation('K22', `${put.value} is removed, and was not ${state} at the confirmation`)
+  }
+
+  #checkDeath(id: string): void {
+    const { last, claims } = [...this.#keys.values()].find(key => key.id === id)!
+    if (!last!.hasFailed && claims - last!.postponed < this.#deliveriesMax)
+      throw new Violation(
+        'K18',
+        `${last!.value} is dead after ${claims} deliveries, ${last!.postponed} of them postponed`,
+      )
+  }
+
+  #keysIn(state: State): Key[] {
+    const stateOf = (id: string): State => {
+      if (this.#names('dead').includes(id)) return 'dead'
+      return this.#names(`entries/${id}`).length > 0 ? 'running' : 'queued'
+    }
+    return [...this.#keys.values()].filter(({ id }) => id !== undefined && stateOf(id) === state)
   }
 
   #found(key: Key, id: string, put: KeyedPut): void {

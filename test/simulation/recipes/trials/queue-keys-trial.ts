@@ -1,14 +1,15 @@
 /**
  * Producers that put and cancel a few keys, workers whose concurrency changes, and operators that pause and purge.
- * - K1: two items of a key never run at once. K21 and K22: keyed-items.ts.
+ * - K1: two items of a key never run at once. K18, K21 and K22: keyed-items.ts.
  * - K23: no item begins above the current concurrency.
  */
 import { BehaviorSubject } from 'rxjs'
 import { text } from '../../../../lib/client/values/codec.js'
+import { zxidToBigint } from '../../../../lib/model/zxid.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
-import { KeyedItems } from '../keyed-items.js'
-import type { Life } from '../life.js'
+import { KeyedItems, type KeyedPut } from '../keyed-items.js'
+import { type Life, PATIENT_MS } from '../life.js'
 import { leftIn } from '../work.js'
 import type { MakeTrial } from './trial.js'
 
@@ -18,16 +19,17 @@ const LIMITS = ['OPERATION_TIMEOUT', 'SESSION_EXPIRED']
 const LOST = ['LEASE_LOST', 'ABORTED']
 /** The clocks of the peers differ by less. */
 const SKEW_MS = 100
+const DELIVERIES_MAX = 3
 
 export const queueKeysTrial: MakeTrial = world => {
   const { chain, grants, random } = world
-  const items = new KeyedItems(chain, PATH)
+  const items = new KeyedItems(chain, PATH, DELIVERIES_MAX)
   const handlers = new Set<{ readonly life: Life }>()
 
   /** Resolves with the result, or else with the outcome of the error. A restore makes that `unknown`. */
-  const attempt = async <R>(life: Life, what: string, call: (timeout: number | undefined) => Promise<R>) => {
+  const attempt = async <R>(life: Life, what: string, call: (timeout: number) => Promise<R>) => {
     const wentBack = chain.watchLoss(life.zk.session.id)
-    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : undefined
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : PATIENT_MS
     let outcome: string | undefined = 'done'
     const result = await life.call(
       what,
@@ -57,13 +59,19 @@ export const queueKeysTrial: MakeTrial = world => {
     if (result === true && key.removals === removals) throw new Violation('K21', 'cancel has removed nothing')
   }
 
-  const purge = async (life: Life, queue: Queue<string>): Promise<void> => {
-    const check = items.expectChangeOf('purge', 'queued')
-    items.purges++
-    const { outcome } = await attempt(life, 'purge', timeout => queue.purge({ timeout }))
-    if (outcome !== 'unknown') items.purges--
-    if (outcome === 'done') check()
-  }
+  /** An operator who confirms the call sees the queue some time before it. */
+  const removeAll =
+    (call: 'purge' | 'discardAll', state: 'queued' | 'dead') => async (life: Life, queue: Queue<string>) => {
+      const upTo = random.withProbability(0.7) ? zxidToBigint(chain.last) : undefined
+      const wentBack = chain.watchLoss(life.zk.session.id)
+      const check = items.expectChangeOf(call, state)
+      const forbid = items.allowRemoval(state, upTo !== undefined)
+      if (upTo !== undefined) await life.pause(random.waiting(100))
+      const { outcome } = await attempt(life, call, timeout => queue[call]({ timeout, upTo }))
+      if (outcome !== 'unknown') forbid()
+      if (outcome === 'done' && !wentBack()) check()
+    }
+  const [purge, discardAll] = [removeAll('purge', 'queued'), removeAll('discardAll', 'dead')]
 
   const putBackAll = async (life: Life, queue: Queue<string>): Promise<void> => {
     const check = items.expectChangeOf('putBackAll', 'dead')
@@ -79,13 +87,23 @@ export const queueKeysTrial: MakeTrial = world => {
   const produce = async (life: Life, queue: Queue<string>): Promise<void> => {
     while (life.goesOn) {
       await Promise.all(Array.from({ length: random.pick([1, 1, 4]) }, () => put(life, queue)))
-      if (random.withProbability(0.25)) await random.pick([cancel, cancel, purge, putBackAll, pause])(life, queue)
+      if (random.withProbability(0.25))
+        await random.pick([cancel, cancel, purge, purge, putBackAll, discardAll, pause])(life, queue)
       await life.pause(random.waiting(random.pick([10, 300])))
     }
     while (life.lives && items.left > 0) {
-      if (items.isPaused) await attempt(life, 'resume', () => queue.resume())
+      if (items.isPaused) await attempt(life, 'resume', timeout => queue.resume({ timeout }))
       await life.pause(100)
     }
+  }
+
+  const postpone = async (life: Life, item: QueueItem<string>, made: KeyedPut): Promise<void> => {
+    const delay = random.pick([0, 0, 300])
+    const until = world.now() + delay - SKEW_MS
+    const wentBack = chain.watchLoss(life.zk.session.id)
+    if (!(await life.call('postpone', () => item.postpone(delay).then(() => true), LOST)) || wentBack()) return
+    made.postponed++
+    made.postponedUntil = Math.max(made.postponedUntil, until)
   }
 
   const handle = async (life: Life, item: QueueItem<string>): Promise<void> => {
@@ -93,8 +111,12 @@ export const queueKeysTrial: MakeTrial = world => {
     if (!item.lease.whyEnded) items.delivered(item, world.clocksAgree() ? world.now() : undefined)
     grants.granted({ what: `key ${KEYS.indexOf(made.key)}`, lease: item.lease, life }, others => others.length > 0)
     await life.pause(random.waiting(random.pick([5, 100])))
-    const how = life.goesOn ? random.pick(['done', 'done', 'done', 'retry', 'fail', 'release']) : 'done'
+    const how = life.goesOn
+      ? random.pick(['done', 'done', 'done', 'retry', 'postpone', 'postpone', 'fail', 'release'])
+      : 'done'
+    made.hasFailed ||= how === 'fail'
     if (how === 'retry') await life.call('retry', () => item.retry({ delay: random.pick([0, 200]) }), LOST)
+    else if (how === 'postpone') await postpone(life, item, made)
     else if (how === 'fail') await life.call('fail', () => item.fail('of no use'), LOST)
     else if (how === 'release') await life.call('release', () => item.lease.release())
     else {
@@ -134,7 +156,7 @@ export const queueKeysTrial: MakeTrial = world => {
 
   return {
     async work(life) {
-      const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: 3 })
+      const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: DELIVERIES_MAX })
       await Promise.all([produce(life, queue), consume(life, queue)])
     },
     wentBack: () => items.wentBack(),
