@@ -290,8 +290,8 @@ export const waitingWrites = {
       await clientAt(fleet, 'leader')
       const zk = await fleet.followers[0]!.zk!.peer!.client({ codec: json, timeout: 500 })
       const calls: Calls = {
-        add: () => new Counter(zk, '/counter').add(),
-        publish: () => new Topic(zk, '/topic').publish(1),
+        add: () => new Counter(zk, '/counter').add(1, { timeout: 60_000 }),
+        publish: () => new Topic(zk, '/topic').publish(1, { timeout: 60_000 }),
         put: () => new Queue(zk, '/queue').put(1, { timeout: 60_000 }),
       }
       await allEnd(fleet, calls, 2000)
