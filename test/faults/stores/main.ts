@@ -1,5 +1,5 @@
 /**
- * npm run suite -- adapters [s3] [limits] [postgres] [postgres-fleets] [etcd] [kubernetes]
+ * npm run suite -- adapters [s3] [limits] [postgres] [postgres-fleets] [postgres-admin] [etcd] [kubernetes]
  *
  * Tests the adapters against real servers on loopback, and a stand-in with a rate limit. Exits with 1 after a failure.
  */
@@ -16,6 +16,7 @@ const reasonsToSkip = {
   limits: () => undefined,
   postgres: () => undefined,
   'postgres-fleets': () => undefined,
+  'postgres-admin': () => undefined,
   etcd: kubernetesMissing,
   kubernetes: async () =>
     kubernetesMissing() ?? namespacesMissing() ?? Reflect.get(await install(VERSIONS[1]!), 'skipped'),
