@@ -1,4 +1,4 @@
-/** The signs that a process is a test or a build. `start()` then keeps its data in memory, unless a variable names a place. */
+/** The signs that a process is a test or a build. `start()` then stays in memory, unless a variable names a place. */
 
 type Environment = Readonly<Record<string, string | undefined>>
 

@@ -1,6 +1,6 @@
 /**
- * What the store in the default folder of `start()` adds to any other in a directory. It has no operator, and tools such
- * as `git clean` delete it while its processes run.
+ * What the store in the default folder of `start()` adds to any other in a directory. It has no operator, and tools
+ * such as `git clean` delete it while its processes run.
  * - Its processes listen on loopback, so one in another network is refused while that fleet shows life.
  * - A process whose lock was deleted has ended if it does not run on this host, and makes no new lock for a while.
  * - No call succeeds, or makes a folder, once the project's folder is gone.

@@ -207,6 +207,20 @@ describe('start() without variables', function () {
     expect(await once({ ...env, VIVARIUM_DATA_DIR: 'data', VIVARIUM_ALONE: '1' })).to.include('count: 1')
   })
 
+  it('names a file system that has no hard links, or cannot sync', async () => {
+    const withFault = (fault: string) =>
+      once(
+        {},
+        `--import=data:text/javascript,import fs from 'node:fs'; import module from 'node:module';
+        const error = (syscall, code) => Object.assign(new Error(code), { syscall, code });
+        ${fault}; module.syncBuiltinESMExports()`,
+      )
+    const noSync = "fs.fsync = (_, done) => done(error('fsync', 'EINVAL'))"
+    const noLink = "fs.promises.link = () => Promise.reject(error('link', 'EPERM'))"
+    expect(await withFault(noSync)).to.match(/BAD_OPTIONS.*cannot sync/)
+    expect(await withFault(noLink)).to.match(/BAD_OPTIONS.*has no hard links/)
+  })
+
   it('is refused if the folder cannot be made', async () => {
     writeFileSync(join(cwd, '.vivarium'), '')
     expect(await once()).to.match(/BAD_OPTIONS.*\.vivarium cannot be written.*VIVARIUM_DATA_DIR=:memory:/)

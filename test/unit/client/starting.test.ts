@@ -153,4 +153,17 @@ describe('a client that does not wait for its first session', () => {
     await ensembleReturns()
     expect((await waiting).value).to.deep.equal({ port: 1 })
   })
+
+  it('waits with such settings for the next session, if the first one expires', async () => {
+    const zk = await open({ onExpiry: 'renew' })
+    const waiting = openSettings(zk, '/config', { schema: z.object({ port: z.number() }) })
+    ensemble.create('/config', '{ "port": 1 }')
+    await settled()
+    channel.script = () => 'silence'
+    await ensembleReturns()
+    channel.script = () => undefined
+    ensemble.expire(channel.current!.session!)
+    await clock.advance(RETRY_MS)
+    expect((await waiting).value).to.deep.equal({ port: 1 })
+  })
 })

@@ -1,4 +1,4 @@
-/** The file `inode` of a process's lock at `file://`, after its first word, which is an inode. Never change these bytes. */
+/** The file `inode` of a process's lock at `file://`, without its first word, the inode. Never change these bytes. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
