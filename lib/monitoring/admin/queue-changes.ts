@@ -4,7 +4,6 @@
  */
 import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { aclFor } from '../../recipes/lease/protection.js'
 import { Queue } from '../../recipes/queue/queue.js'
@@ -66,11 +65,8 @@ function confirmedIn(query: URLSearchParams): { readonly limit: number; readonly
 async function settleLetter({ zk, path, query }: QueueChange, how: 'putBack' | 'discard'): Promise<void> {
   const [layout, id] = [new QueueLayout(path), query.get('id') ?? '']
   if (id === '' || id.includes('/')) throw badParameter('id must be the id of a dead letter.')
-  if (!(await zk.exists(layout.letter(id)))) {
-    // An earlier request may have removed the letter, and timed out before the store had that.
-    await internalsOf(zk).durability.storedWithin(undefined, {})
+  if (!(await zk.exists(layout.letter(id))))
     throw new ZooKeeperError('NO_NODE', `${path} has no dead letter ${id}. It may have been put back already`, { path })
-  }
   // The item keeps its ACL, which may be stricter than that of the queue's znode.
   const acl = await aclFor(zk, layout.entry(id), undefined, undefined)
   await new Queue(zk, path, { acl })[how]({ id })

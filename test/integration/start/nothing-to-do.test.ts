@@ -1,10 +1,8 @@
-/** A change that is repeated after a timeout finds nothing to do, and still waits for the store (A20). */
+/** A sync or a command that is repeated after a timeout finds its change made, and still waits for the store (A20). */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { json, Peer, syncFolder } from '../../../lib/index.js'
-import { queueChanges } from '../../../lib/monitoring/admin/queue-changes.js'
-import { Queue } from '../../../lib/recipes/index.js'
 import { MemoryStore, type Store } from '../../../lib/store/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { vivarium } from '../../support/command-line.js'
@@ -43,21 +41,6 @@ describe('a write that finds nothing to do', () => {
     for (const _ of [1, 2]) await assert.rejects(sync('/config', 300), { message: /wait for the store/ })
     isDown = false
     assert.deepEqual((await sync('/config')).changes, [])
-  })
-
-  it('A20: waits on the admin page, before it says that a dead letter is gone', async () => {
-    const queue = new Queue(await peer.client({ durable: false, codec: json }), '/jobs')
-    await queue.put(1)
-    await (await queue.take()).fail('no')
-    const [letter] = await queue.dead()
-    isDown = true
-    await queue.discard(letter!)
-    const query = new URLSearchParams({ id: letter!.id })
-    const discard = async (timeout: number) =>
-      queueChanges['discard']!({ zk: await peer.client({ timeout }), path: '/jobs', query })
-    await assert.rejects(discard(1000), { code: 'CONNECTION_LOSS', message: /wait for the store/ })
-    isDown = false
-    await assert.rejects(discard(15_000), { code: 'NO_NODE' })
   })
 
   it('A20: waits in a command', async () => {
