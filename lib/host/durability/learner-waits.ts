@@ -1,5 +1,5 @@
 /**
- * What a leader knows of its learners' waits for the store. With a journal, it saves two messages of each write.
+ * What a leader knows of its learners' waits for the store. With cheap groups, it saves two messages of each write.
  * - A learner that has just asked gets a promise: the leader stores the next lasting txn at its commit, and tells it.
  * - Each `stored` frame renews or ends that promise, so the learner needs no clock to know when it must ask.
  */
@@ -32,10 +32,10 @@ export class LearnerWaits {
   }
 
   /** Call it for each `stored` frame. Returns whether that has a promise. */
-  promise(link: object, hasJournal: boolean, now: number): boolean {
+  promise(link: object, hasCheapGroups: boolean, now: number): boolean {
     const question = this.#questions.get(link)
     if (question === undefined) return false
-    question.isPromised = hasJournal && now < question.at + PROMISE_MS
+    question.isPromised = hasCheapGroups && now < question.at + PROMISE_MS
     return question.isPromised
   }
 }

@@ -7,7 +7,7 @@ const promise = (counter: number) => ({ stored: hexAt(counter), unasked: true as
 describe('a leader with a journal', () => {
   function leaderAfterQuestion(): Member {
     const leader = new Member('leading')
-    leader.hasJournal = true
+    leader.hasCheapGroups = true
     leader.apply(1, '/a')
     leader.receive({ toStore: hexAt(1) })
     leader.store(1)
@@ -27,7 +27,7 @@ describe('a leader with a journal', () => {
 
   const ends: Record<string, (leader: Member) => unknown> = {
     'the learner has not asked for long': leader => leader.clock.advance(PROMISE_MS),
-    'the journal has closed': leader => (leader.hasJournal = false),
+    'the journal has closed': leader => (leader.hasCheapGroups = false),
   }
   for (const [reason, end] of Object.entries(ends))
     it(`keeps its last promise, and gives no other, once ${reason}`, async () => {
@@ -48,7 +48,7 @@ describe('a leader with a journal', () => {
 
   it('stores what it has applied before its promise', () => {
     const leader = new Member('leading')
-    leader.hasJournal = true
+    leader.hasCheapGroups = true
     leader.apply(1, '/a')
     leader.writes.want(at(1))
     leader.store(1)
@@ -59,7 +59,7 @@ describe('a leader with a journal', () => {
 
   it('tells no learner that does not wait', () => {
     const leader = new Member('leading')
-    leader.hasJournal = true
+    leader.hasCheapGroups = true
     leader.apply(1, '/a')
     leader.writes.want(at(1))
     leader.store(1)

@@ -20,8 +20,8 @@ export class Member {
   readonly frames: ReportFrame[] = []
   readonly uploads: Zxid[] = []
   readonly #replica = { zxid: ZERO, tree: new Map([['/a', { owner: undefined }]]) }
-  readonly #store: Pick<StoreStatus['writes'], 'ask' | 'onStored'> & { hasJournal: boolean } = {
-    hasJournal: false,
+  readonly #store: Pick<StoreStatus['writes'], 'ask' | 'onStored'> & { hasCheapGroups: boolean } = {
+    hasCheapGroups: false,
     ask: wanted => {
       if (wanted !== ZERO) this.uploads.push(wanted)
       return ZERO
@@ -49,8 +49,8 @@ export class Member {
     this.frames.length = 0
   }
 
-  set hasJournal(hasJournal: boolean) {
-    this.#store.hasJournal = hasJournal
+  set hasCheapGroups(hasCheapGroups: boolean) {
+    this.#store.hasCheapGroups = hasCheapGroups
   }
 
   serve({ volatile = true, epoch = 1 } = {}): void {
