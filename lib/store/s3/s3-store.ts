@@ -63,7 +63,9 @@ export class S3Store implements Store {
   readonly #obeyed = new Set<Form>()
   /** The server refuses `If-Match` on a missing object. */
   #refusesMissing = false
-  /** When the last calls have met a rate limit. */
+  /** When a call has last met a rate limit. */
+  #limitedAt = Number.NEGATIVE_INFINITY
+  /** The same for the last calls since the check at the start. */
   #throttledAt: readonly number[] = []
   readonly #versions: ReplacedVersions
 
@@ -175,7 +177,7 @@ export class S3Store implements Store {
     const isObeyed = this.#obeyed.has(form)
     if (expected === undefined)
       return (data.length > LARGE_BYTES || (isRetry && isObeyed)) && (await this.#bareTag(write)) !== undefined
-    if (this.#refusesMissing && !isRetry && !this.#keepsThrottling) return false
+    if (this.#refusesMissing && !isRetry && this.#clock.now() >= this.#limitedAt + THROTTLED.ms) return false
     const current = await this.#bareTag(write)
     return current === undefined || (isObeyed && current !== bare(expected))
   }
@@ -201,7 +203,8 @@ export class S3Store implements Store {
       const explained = this.#explain(error, permissions)
       if (!isThrottled && isRateLimit(explained)) {
         isThrottled = true
-        this.#throttledAt = [...this.#throttledAt, this.#clock.now()].slice(-THROTTLED.calls)
+        this.#limitedAt = this.#clock.now()
+        this.#throttledAt = [...this.#throttledAt, this.#limitedAt].slice(-THROTTLED.calls)
       }
       return Promise.reject(explained)
     }

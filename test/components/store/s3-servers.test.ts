@@ -68,6 +68,7 @@ describe('the store at s3://', () => {
   it('spends none of the rate limit on a stale write, once the server has passed the check', async () => {
     using bucket = await open({ limit: refusal(429, 'TooManyRequests') })
     await bucket.check()
+    await bucket.examine()
     const first = await bucket.write('first')
     const second = await bucket.write('second', first)
     bucket.clock.advanceSync(1000)
@@ -134,6 +135,7 @@ describe('the requests of the store at s3://', () => {
     using bucket = await open({ limit: refusal(429, 'TooManyRequests') })
     await bucket.check()
     await bucket.examine()
+    bucket.clock.advanceSync(60_000)
     const first = await bucket.write('first')
     bucket.methods.length = 0
     await bucket.write('second', first)
