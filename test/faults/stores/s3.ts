@@ -1,6 +1,7 @@
 /** The store at `s3://`, against MinIO. */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import {
@@ -125,6 +126,8 @@ describe('the store at s3://', () => {
   it('gives up on a frozen server, and goes on after it', async () => {
     const store = new EncryptedStore(await open(), { secrets: () => [DATA], clock: systemClock() })
     process.kill(minio.pid, 'SIGSTOP')
+    // On a busy machine, its other threads answer until one has taken the signal.
+    await eventually(() => expect(readFileSync(`/proc/${minio.pid}/status`, 'utf8')).to.match(/^State:\s+T/m))
     await refused(store.withTimeout(200).read('a', signal), 'STORE_FAILED').finally(() =>
       process.kill(minio.pid, 'SIGCONT'),
     )
