@@ -15,7 +15,7 @@ import { batchBytesMax, inBatches, stepBytes, yieldThread } from './batches.js'
 import { putBackSteps } from './dead-letters.js'
 import { wasWaitingAt } from './delivery-record.js'
 import { type ItemState, readStates, removalSteps } from './item-states.js'
-import type { InStep, QueueContext } from './queue-context.js'
+import type { QueueContext, RunStep } from './queue-context.js'
 import { sync, writeOnce } from './queue-controls.js'
 import { keyRemovalSteps } from './queue-keys.js'
 import { compareEntries, hashOf } from './queue-layout.js'
@@ -56,21 +56,21 @@ const SPLIT_INTO = 4
 export async function purge(
   context: QueueContext,
   options: BulkOptions,
-  inStep: InStep,
+  runStep: RunStep,
   listed: () => void,
 ): Promise<number> {
   const { entries, taken } = context.layout
   // The end of a delivery changes no child of `entries`.
-  const listing = await inStep(signal => listItems('purge', context, [entries, taken], options, signal))
+  const listing = await runStep(signal => listItems('purge', context, [entries, taken], options, signal))
   listed()
   // The workers begin at the other end.
   listing.ids.reverse()
-  return changeAll(context, listing, inStep, removal(context, wasQueuedAt))
+  return changeAll(context, listing, runStep, removal(context, wasQueuedAt))
 }
 
-export async function putBackAll(context: QueueContext, options: BulkOptions, inStep: InStep): Promise<number> {
-  const listing = await inStep(signal => listItems('putBackAll', context, [context.layout.dead], options, signal))
-  return changeAll(context, listing, inStep, {
+export async function putBackAll(context: QueueContext, options: BulkOptions, runStep: RunStep): Promise<number> {
+  const listing = await runStep(signal => listItems('putBackAll', context, [context.layout.dead], options, signal))
+  return changeAll(context, listing, runStep, {
     fits: wasDeadAt,
     bytesOf: ({ id, entry }, bytesOfStep) =>
       (hashOf(id) === undefined ? 4 : 8) * bytesOfStep + (entry?.dataLength ?? 0),
@@ -78,9 +78,9 @@ export async function putBackAll(context: QueueContext, options: BulkOptions, in
   })
 }
 
-export async function discardAll(context: QueueContext, options: BulkOptions, inStep: InStep): Promise<number> {
-  const listing = await inStep(signal => listItems('discardAll', context, [context.layout.dead], options, signal))
-  return changeAll(context, listing, inStep, removal(context, wasDeadAt))
+export async function discardAll(context: QueueContext, options: BulkOptions, runStep: RunStep): Promise<number> {
+  const listing = await runStep(signal => listItems('discardAll', context, [context.layout.dead], options, signal))
+  return changeAll(context, listing, runStep, removal(context, wasDeadAt))
 }
 
 function wasQueuedAt({ status, pointer, entry, record }: ItemState, zxid: bigint): boolean {
@@ -129,7 +129,7 @@ async function listItems(
 async function changeAll(
   context: QueueContext,
   { ids, limit, upTo }: Listing,
-  inStep: InStep,
+  runStep: RunStep,
   change: Change,
 ): Promise<number> {
   const { zk, layout, folders } = context
@@ -178,10 +178,10 @@ async function changeAll(
   try {
     for (let at = 0; at < ids.length && changed.size < limit; at += ITEMS_PER_ROUND) {
       if (ids.length > ITEMS_PER_ROUND) await yieldThread(zk)
-      await inStep(signal => round(ids.slice(at, at + ITEMS_PER_ROUND), signal))
+      await runStep(signal => round(ids.slice(at, at + ITEMS_PER_ROUND), signal))
     }
     beginStoreWait()
-    for (const stored of storeWaits) await inStep(signal => unlessAborted(signal, stored))
+    for (const stored of storeWaits) await runStep(signal => unlessAborted(signal, stored))
   } catch (error) {
     throw changed.size > 0 ? inDoubt(error) : error
   } finally {

@@ -10,7 +10,7 @@ import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
 import { yieldThread } from './batches.js'
 import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { InStep, QueueContext } from './queue-context.js'
+import type { QueueContext, RunStep } from './queue-context.js'
 import type { Failure } from './queue-item.js'
 import { keyRemovalSteps, newItemSteps } from './queue-keys.js'
 import { compareEntries, deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
@@ -38,17 +38,17 @@ const LETTERS_PER_SLICE = 10 * LETTERS_AT_ONCE
 /** All letters, those of the highest priority first. */
 export async function readLetters<T>(
   { zk, layout, itemCodec }: QueueContext,
-  inStep: InStep,
+  runStep: RunStep,
 ): Promise<DeadLetter<T>[]> {
   const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
-  const ids = (await inStep(signal => childrenOf(zk, layout.dead, signal))).sort(compareEntries)
+  const ids = (await runStep(signal => childrenOf(zk, layout.dead, signal))).sort(compareEntries)
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
     if (first % LETTERS_PER_SLICE === 0 && ids.length > LETTERS_PER_SLICE) await yieldThread(zk)
     const some = ids.slice(first, first + LETTERS_AT_ONCE)
     const reasonReads = some.map(id => op.get(layout.letter(id)))
     const valueReads = some.map(id => op.get(layout.entry(id)))
-    const [reasons, items, values] = await inStep(signal =>
+    const [reasons, items, values] = await runStep(signal =>
       Promise.all([
         answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
         answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),

@@ -20,4 +20,4 @@ export interface QueueContext extends QueueRules {
 }
 
 /** Runs one step of a long call within its limits. */
-export type InStep = <R>(work: (signal: AbortSignal) => Promise<R>) => Promise<R>
+export type RunStep = <R>(work: (signal: AbortSignal) => Promise<R>) => Promise<R>
