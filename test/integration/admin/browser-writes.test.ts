@@ -161,6 +161,22 @@ describe('the controls of the admin page in a browser', function () {
     expect((await zk.exists('/doubt'))!.version).to.equal(2)
   })
 
+  it('offers Edit after a save only with the saved value', async () => {
+    await zk.create('/again', '8')
+    await review('/again', '20')
+    await intercept('value', 'pass => window.gate.then(pass)')
+    await page.evaluate('void (window.gate = new Promise(resolve => { window.release = resolve }))')
+    await page.click('Save')
+    await page.shows('Saved. Reading the value…')
+    const edit = "[...document.querySelectorAll('button')].find(each => each.textContent === 'Edit')"
+    expect(await page.evaluate(`${edit}.checkVisibility()`)).to.equal(false)
+    await page.evaluate('release()')
+    await page.until(`document.activeElement === ${edit}`)
+    await page.click('Edit')
+    expect(await page.evaluate("document.querySelector('textarea').value")).to.equal('20')
+    await page.click('Discard')
+  })
+
   it('creates a znode once if the answer is lost and another server gets the next attempt', async () => {
     await zk.create('/lost')
     await go('tree?path=/lost')

@@ -37,6 +37,7 @@ export class ValuePanel {
   #newest: string | undefined
   #editor: ValueEditor | undefined
   #retry: number | undefined
+  #awaitsSaved = false
 
   static of(path: string): ValuePanel {
     return drafts.get(path) ?? new ValuePanel(path)
@@ -72,6 +73,8 @@ export class ValuePanel {
       this.#value = value
       update(this.#notice)
       this.#draw()
+      if (this.#awaitsSaved && document.activeElement === document.body) this.#edit.focus()
+      this.#awaitsSaved = false
     } catch (error) {
       if (wanted !== this.#newest || this.isEditing) return
       this.#newest = undefined
@@ -123,9 +126,13 @@ export class ValuePanel {
   #endEditing(isSaved: boolean): void {
     this.#editor = undefined
     drafts.delete(this.#path)
-    this.#draw()
-    this.#edit.focus()
+    this.#awaitsSaved = isSaved
+    // The tools stay hidden until the read, because Edit would begin with the value from before the save.
     if (isSaved) replace(this.#body, soft('Saved. Reading the value…'))
+    else {
+      this.#draw()
+      this.#edit.focus()
+    }
     announce(isSaved ? `Saved ${this.#path}.` : 'The draft is discarded.')
     void this.#load()
   }

@@ -99,10 +99,10 @@ export function branchesView(reads: TreeReads, open: readonly OpenBranch[]): Pro
 
 /** @param zxid for the value right after that transaction */
 export async function valueView(zk: Client, path: string, zxid: bigint | undefined): Promise<ValueView> {
-  // Reading such a path could start a backup.
+  // Reading such a path could start a backup. The read is fresh, because a change may have gone to another member.
   const found = path.startsWith(PEER_PATHS)
     ? undefined
-    : await (zxid === undefined ? zk.get(path) : zk.getAt(path, zxid))
+    : await (zxid === undefined ? zk.get(path, { fresh: true }) : zk.getAt(path, zxid))
   if (found === undefined) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
   const { value, stat } = found
   const base64 = value === undefined ? null : Buffer.from(value).toString('base64')
