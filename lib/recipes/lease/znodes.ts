@@ -1,5 +1,6 @@
 /** Calls that several recipes share: creating containers, listing children, and finding their own znodes. */
 
+import { UNSORTED } from '../../client/calls/recipe-calls.js'
 import type { Created } from '../../client/calls/transaction.js'
 import type { ClientRandom } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
@@ -61,9 +62,10 @@ export async function withStats(zk: AnyClient, paths: readonly string[], signal:
 }
 
 /** The names of a znode's children. Empty if it does not exist. */
-export async function childrenOf(zk: AnyClient, parent: string, signal: AbortSignal): Promise<string[]> {
+export async function childrenOf(zk: AnyClient, parent: string, signal: AbortSignal, sorts = true): Promise<string[]> {
+  const options = sorts ? { signal } : { signal, [UNSORTED]: true }
   try {
-    return await answered(internalsOf(zk), signal, () => zk.getChildren(parent, { signal }))
+    return await answered(internalsOf(zk), signal, () => zk.getChildren(parent, options))
   } catch (error) {
     if (hasCode(error, 'NO_NODE')) return []
     throw error

@@ -11,14 +11,14 @@ import { isWhole } from '../../platform/option-checks.js'
 import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { answered, inDoubt, Retry, unlessAborted, type WaitOptions } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
-import { batchBytesMax, inBatches, stepBytes, yieldThread } from './batches.js'
+import { batchBytesMax, inBatches, sortedEntries, stepBytes, yieldThread } from './batches.js'
 import { putBackSteps } from './dead-letters.js'
 import { wasWaitingAt } from './delivery-record.js'
 import { type ItemState, readStates, removalSteps } from './item-states.js'
 import type { QueueContext, RunStep } from './queue-context.js'
 import { sync, writeOnce } from './queue-controls.js'
 import { keyRemovalSteps } from './queue-keys.js'
-import { compareEntries, hashOf } from './queue-layout.js'
+import { hashOf } from './queue-layout.js'
 
 /**
  * Options of `purge`, `putBackAll` and `discardAll` of a `Queue`. A tool uses them to change no more than its user has
@@ -119,10 +119,10 @@ async function listItems(
   await sync(context, signal)
   const [stats, ids] = await Promise.all([
     answered(internalsOf(zk), signal, () => Promise.all(folders.map(folder => zk.exists(folder, { signal })))),
-    childrenOf(zk, folders[0], signal),
+    childrenOf(zk, folders[0], signal, false),
   ])
   const last = stats.reduce((most, stat) => (stat && stat.pzxid > most ? stat.pzxid : most), 0n)
-  return { ids: ids.sort(compareEntries), limit, upTo: upTo !== undefined && upTo < last ? upTo : last }
+  return { ids: await sortedEntries(zk, ids), limit, upTo: upTo !== undefined && upTo < last ? upTo : last }
 }
 
 /** Resolves with the number of changed items. An error after the first change has the outcome `unknown`. */

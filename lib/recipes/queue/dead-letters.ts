@@ -8,12 +8,12 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { once } from '../lease/once.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
-import { yieldThread } from './batches.js'
+import { sortedEntries, yieldThread } from './batches.js'
 import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.js'
 import type { QueueContext, RunStep } from './queue-context.js'
 import type { Failure } from './queue-item.js'
 import { keyRemovalSteps, newItemSteps } from './queue-keys.js'
-import { compareEntries, deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
+import { deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
 
 /** An item that a `Queue` no longer delivers, and why. */
 export interface DeadLetter<T> {
@@ -42,7 +42,7 @@ export async function readLetters<T>(
 ): Promise<DeadLetter<T>[]> {
   const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
-  const ids = (await runStep(signal => childrenOf(zk, layout.dead, signal))).sort(compareEntries)
+  const ids = await sortedEntries(zk, await runStep(signal => childrenOf(zk, layout.dead, signal, false)))
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
     if (first % LETTERS_PER_SLICE === 0 && ids.length > LETTERS_PER_SLICE) await yieldThread(zk)
     const some = ids.slice(first, first + LETTERS_AT_ONCE)

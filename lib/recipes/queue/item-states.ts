@@ -12,7 +12,7 @@ import { joinPath } from '../../model/tree/path.js'
 import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
-import { batchBytesMax, stepBytes } from './batches.js'
+import { batchBytesMax, stepBytes, yieldAfterListing } from './batches.js'
 import type { QueueContext } from './queue-context.js'
 import { delayOf, hashOf, type QueueLayout } from './queue-layout.js'
 
@@ -68,8 +68,11 @@ export async function readStates(
   for (let at = 0; at < ids.length; at += size)
     states.push(...(await readSome(context, ids.slice(at, at + size), signal)))
   const lacksDelay = ({ status, delay }: ItemState): boolean => status === 'delayed' && delay === undefined
-  if (states.some(state => lacksDelay(state) && !delays.has(state.id)))
-    for (const name of await childrenOf(zk, layout.delayed, signal)) delays.set(delayOf(name).id, name)
+  if (states.some(state => lacksDelay(state) && !delays.has(state.id))) {
+    const names = await childrenOf(zk, layout.delayed, signal, false)
+    await yieldAfterListing(zk, names)
+    for (const name of names) delays.set(delayOf(name).id, name)
+  }
   return states.map(state => (lacksDelay(state) ? { ...state, delay: delays.get(state.id) } : state))
 }
 

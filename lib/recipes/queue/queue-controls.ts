@@ -3,6 +3,7 @@
  * - No call touches a running item.
  * - A call that finds nothing to do waits until the store has that state, as its write would.
  */
+import { UNSORTED } from '../../client/calls/recipe-calls.js'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { raw } from '../../client/values/codec.js'
@@ -14,6 +15,7 @@ import { inOneSession, once } from '../lease/once.js'
 import { answered, isUnknown, Retry, unlessAborted, untilDone } from '../lease/scope.js'
 import { uuid } from '../lease/znodes.js'
 import { lacksSpace } from '../refused-writes.js'
+import { yieldAfterListing } from './batches.js'
 import { type ItemStatus, isConflict, removalSteps, unlessMissing } from './item-states.js'
 import type { QueueContext } from './queue-context.js'
 import { keyRemovalSteps, nextRunOf, readKeys } from './queue-keys.js'
@@ -49,11 +51,14 @@ export async function readCounts(context: QueueContext, signal: AbortSignal): Pr
     op.get(layout.taken),
     op.get(layout.dead),
   ] as const
+  const options = { signal, [UNSORTED]: true }
   const [delays, ...folders] = await answered(internalsOf(zk), signal, () =>
-    zk.withCodec(raw).multiRead(steps, { signal }),
+    zk.withCodec(raw).multiRead(steps, options),
   )
   const [entries = 0, taken = 0, letters = 0] = folders.map(folder => unlessMissing(folder)?.stat.numChildren)
-  const delayEnds = unlessMissing(delays)?.children.map(endOfDelay) ?? []
+  const names = unlessMissing(delays)?.children ?? []
+  await yieldAfterListing(zk, names)
+  const delayEnds = names.map(endOfDelay)
   const contents = { entries, taken, dead: letters, delayed: delayEnds.length, delayEnds, oldest: 0 }
   const now = delayEnds.length === 0 ? 0 : await wallTime(context, signal)
   const { waiting, delayed, running, dead } = queueFigures(layout.root, contents, now)

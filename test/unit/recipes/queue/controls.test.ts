@@ -106,6 +106,13 @@ describe('the controls of a queue', () => {
     expect(await client.getChildren('/q/keys')).to.deep.equal([])
   })
 
+  it('purge a long queue from its end, in the order of delivery', async () => {
+    for (const priority of [9, 1, 5]) await queue.putAll(upTo(900), { priority })
+    expect(await queue.purge({ limit: 3 })).to.equal(3)
+    const left = await zk.getChildren('/q/entries')
+    expect([left.length, left.at(-1)]).to.deep.equal([2697, 'entry-009-0000000896'])
+  })
+
   it('R2: refuse puts beyond pendingCallsMax of their client, in all its queues', async () => {
     const client = await ensemble.client<unknown>(1, { codec: json, pendingCallsMax: 20 })
     const put = (n: number) => new Queue(client, n % 2 === 0 ? '/q' : '/r').put(n)
