@@ -19,7 +19,7 @@ export async function subjectsAt(ensemble: Ensemble, root: string) {
   const entered = new recipes.DoubleBarrier(zk, path(), { members: 1 })
   await entered.enter()
   const queue = new recipes.Queue(zk, path())
-  await queue.putAll([1, 2, 3])
+  await queue.putAll([1, 2, 3, 4])
   const node = async () => {
     const made = new recipes.PersistentNode(zk, path())
     await made.present()
@@ -35,7 +35,7 @@ export async function subjectsAt(ensemble: Ensemble, root: string) {
     queue,
     closed: await open(),
     lease: await new recipes.Lock(zk, path()).acquire(),
-    items: [await queue.take(), await queue.take(), await queue.take()],
+    items: [await queue.take(), await queue.take(), await queue.take(), await queue.take()],
     members: [await new recipes.Group(zk, path()).join(), await new recipes.Group(zk, path()).join()],
     nodes: [await node(), await node()],
     schedule: await recipes.Schedule.open(zk, path(), '@daily'),
@@ -137,6 +137,7 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
     'Queue.isPaused': options => queue.isPaused(options),
     'Queue.purge': options => new recipes.Queue(zk, path()).purge(options),
     'Queue.putBackAll': options => queue.putBackAll(options),
+    'Queue.discardAll': options => queue.discardAll(options),
     'Queue.counts': options => queue.counts(options),
     'Queue.dead': options => queue.dead(options),
     'Queue.putBack': options => queue.putBack(letter, options),
@@ -144,6 +145,7 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
     'QueueItem.done': options => items[0]!.done([], options),
     'QueueItem.retry': options => items[1]!.retry(options),
     'QueueItem.fail': options => items[2]!.fail('no', options),
+    'QueueItem.postpone': options => items[3]!.postpone(0, options),
     'Group.join': options => new recipes.Group(zk, path()).join({}, options),
     'Membership.update': options => members[0]!.update({ health: 'down' }, options),
     'Membership.leave': options => members[1]!.leave(options),
