@@ -26,7 +26,7 @@ const WITHOUT_LIMITS = [
     'beginRead',
     'close',
   ].map(name => `Mirror.${name}`),
-  ...[...MAP_READS, 'in', 'toJSON'].map(name => `SharedMap.${name}`),
+  ...[...MAP_READS, 'in', 'toJSON', 'close'].map(name => `SharedMap.${name}`),
   ...['in', 'toJSON'].map(name => `SharedValue.${name}`),
   ...['select', 'explain', 'close'].map(name => `Settings.${name}`),
   ...['health', 'metrics', 'replaceCertificates'].map(name => `Peer.${name}`),
