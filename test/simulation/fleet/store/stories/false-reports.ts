@@ -2,10 +2,11 @@
  * The platform reports the end of voters that run, as after a forced deletion of their pods. Two leaders then serve for
  * a moment. kept-writes.ts checks that the successor has every write that the former leader has confirmed.
  */
+import { json } from '../../../../../lib/index.js'
 import type { Instance } from '../instance.js'
 import type { Story } from '../store-run.js'
 import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, type StoreFault } from '../virtual-store.js'
+import { isRecordWrite, RECORD, type StoreFault, storeFaults } from '../virtual-store.js'
 import { keepWriting } from './journal.js'
 
 const slowly: StoreFault = () => ({ effectMs: 40, answerMs: 80 })
@@ -108,6 +109,49 @@ export const falseReports: Story[] = [
       objects.delete(journal)
       await fleet.until('A20', () => successor.token === undefined && 'the successor names no token')
       fleet.check('A20', fleet.writes.ensembles.length > 1 && 'the successor has served')
+    },
+  },
+  {
+    name: 'A20: a frame that comes during the second download of a restore is in the next backup too',
+    setting: { hasJournal: true, storeMs: 4 },
+    async play(fleet) {
+      const [former] = await fleet.begin(1)
+      fleet.application.isIdle = true
+      // After two large bases, the successor uploads only changes.
+      const writer = await former!.machine.client({ codec: json })
+      await writer.create('/large')
+      for (let round = 0; round < 4; round++) {
+        await writer.set('/large', Buffer.from(fleet.random.bytes(50_000)).toString('base64'))
+        await fleet.pass(2 * BACKUP_MS)
+      }
+      const successor = fleet.prepare()
+      fleet.cutOff(former!)
+      // The first write makes the successor download again. The second comes once it has listed the frames.
+      let next: 'record' | 'index' | 'journal' | 'download' | 'none' = 'record'
+      const afterWrite = (then: typeof next) => {
+        next = then
+        fleet.application.write(former!.machine).catch(fleet.verdict.fail)
+        return { effectMs: 100, answerMs: 104 }
+      }
+      fleet.failStore(({ name }) => (next !== 'record' && name === RECORD ? storeFaults.down() : undefined), former)
+      fleet.failStore(call => {
+        if (next === 'record' && isRecordWrite(call)) return afterWrite('index')
+        if (next === 'download' && call.name === 'backup') return afterWrite('none')
+        if (next === 'index' && call.name === 'backup') next = 'journal'
+        if (next === 'journal' && call.name.startsWith('backup-')) next = 'download'
+        return undefined
+      }, successor)
+      reportFalsely(fleet, [former!])
+      successor.start()
+      await fleet.until('A20', () => !successor.leads && 'no successor serves')
+      former!.kill()
+      fleet.heal()
+      fleet.application.isIdle = false
+      await fleet.takeWrites('A20', [successor])
+      keepWriting(fleet, [successor])
+      await fleet.pass(200)
+      successor.kill()
+      await fleet.takeWrites('A20', fleet.add(1))
     },
   },
 ]
