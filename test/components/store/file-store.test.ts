@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { readdir, rm, writeFile } from 'node:fs/promises'
+import { cp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -32,6 +32,20 @@ describe('the directory of a store', () => {
 
   it('is not created by a read', async () => {
     expect([await store.read('a', signal), existsSync(folder)]).to.eql([undefined, false])
+  })
+
+  it('ends an open object when a copy takes its place, so that no journal goes on in the old one', async () => {
+    await store.write('a', data, undefined, signal)
+    const object = await store.inPlace!.open('a')
+    try {
+      expect(await object.exists()).to.equal(true)
+      await rename(folder, `${folder}.old`)
+      expect(await object.exists()).to.equal(false)
+      await cp(`${folder}.old`, folder, { recursive: true })
+      expect(await object.exists()).to.equal(false)
+    } finally {
+      await object.close()
+    }
   })
 
   it('is an error, and not empty, if it is a file', async () => {
