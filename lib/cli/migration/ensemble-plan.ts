@@ -9,7 +9,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { withOwnBusKeys } from './bus-keys.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
-import { withOwnTtls, withoutExpired } from './expired-entries.js'
+import { readTtls, withoutExpired } from './expired-entries.js'
 import {
   ancestorsOf,
   EMPTY_ZNODE,
@@ -64,7 +64,8 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   const includes = (path: string) => options.prune || whole.znodes.has(path)
   const { znodes: present } = await readSubtree(zk, whole.root, options, includes)
   const accepted = hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole)
-  const copy = withoutExpired(withOwnTtls(withOwnBusKeys(accepted, present), present))
+  // A map of the target also serves a source without records.
+  const copy = withoutExpired({ ...withOwnBusKeys(accepted, present), ttls: await readTtls(zk, present, options) })
   const creates: Write[] = []
   const sets: Overwrite[] = []
   const setAcls: Overwrite[] = []

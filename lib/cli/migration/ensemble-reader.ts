@@ -8,6 +8,7 @@
 import type { Client } from '../../client/client.js'
 import { RECORD_PATHS } from '../../client/folder/tree-record.js'
 import { except } from '../../client/session/reply-error.js'
+import { TTL_PATHS } from '../../client/shared/recorded-ttl.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { AclTable } from '../../core/tree/tree-contents.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -19,6 +20,7 @@ import { isTicketPath } from '../../model/tree/ticket-paths.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { readTtls } from './expired-entries.js'
 import { pipelined } from './pipelined.js'
 import { hasSystemZnodes, isMasked, noteOn, type TreeCopy } from './tree-copy.js'
 
@@ -50,7 +52,7 @@ export async function copyFromEnsemble(zk: Client, root: string, options: Readin
     ...noteOn('ephemeral znodes are left out', ephemerals),
     ...noteOn('the copy is not of one moment, since znodes changed while it was read', changed),
   ]
-  return { root, znodes, zxid, epoch: zxid.epoch, notes }
+  return { root, znodes, zxid, epoch: zxid.epoch, ttls: await readTtls(zk, znodes, options), notes }
 }
 
 /**
@@ -78,9 +80,13 @@ export async function readSubtree(
         vanished.push(path)
       }
     })
-    level = below.filter(path => !isTicketPath(path) && !path.startsWith(RECORD_PATHS) && includes(path))
+    level = below.filter(path => !isInternal(path) && includes(path))
   }
   return { znodes: new Map(found.sort(([a], [b]) => (a < b ? -1 : 1))), vanished }
+}
+
+function isInternal(path: string): boolean {
+  return isTicketPath(path) || path.startsWith(RECORD_PATHS) || path.startsWith(TTL_PATHS)
 }
 
 /** A read-only server has no leader to sync with, so its local state is used. */

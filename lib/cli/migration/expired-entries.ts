@@ -1,23 +1,54 @@
 /** An import into a running ensemble gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
-import { isEntry, recordedTtl } from '../../client/shared/recorded-ttl.js'
+import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { except } from '../../client/session/reply-error.js'
+import { isEntry, recordedTtl, TTL_PATHS, ttlPath, ttlPathFor } from '../../client/shared/recorded-ttl.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { isWithin, nameOf, parentOf } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
+import { zxidToBigint } from '../../model/zxid.js'
+import { pipelined } from './pipelined.js'
 import { noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
 
-const ttlIn = (znode: Znode | undefined) => znode && recordedTtl(bytesOfData(znode.data))
+/** The znodes that have had children, with their czxids. */
+function parentsIn(znodes: Znodes): (readonly [string, bigint])[] {
+  return [...znodes].flatMap(([path, { cversion, czxid }]) => (cversion > 0 ? [[path, zxidToBigint(czxid)]] : []))
+}
 
-function expiredIn(znodes: Znodes, root: string): Set<string> {
+/** The recorded `ttl` of each map among these znodes of a running ensemble. */
+export async function readTtls(
+  zk: Client,
+  znodes: Znodes,
+  options: { readonly signal: AbortSignal | undefined },
+): Promise<Map<string, number>> {
+  const whole = internalsOf(zk).withoutChroot() as Client
+  const ttls = new Map<string, number>()
+  await pipelined(parentsIn(znodes), options, async ([path, czxid]) => {
+    const ttl = recordedTtl((await except(['NO_NODE', 'NO_AUTH'], whole.get(ttlPathFor(zk, path, czxid))))?.value)
+    if (ttl !== undefined) ttls.set(path, ttl)
+  })
+  return ttls
+}
+
+/** Moves the records of a backup or a snapshot into `ttls`. They would fit no znode of the target. */
+export function withRecordsAsTtls(copy: TreeCopy): TreeCopy {
+  const znodes = new Map([...copy.znodes].filter(([path]) => !path.startsWith(TTL_PATHS)))
+  if (znodes.size === copy.znodes.size) return copy
+  const ttls = new Map<string, number>()
+  for (const [path, czxid] of parentsIn(znodes)) {
+    const ttl = recordedTtl(bytesOfData(copy.znodes.get(ttlPath(path, czxid))?.data ?? null))
+    if (ttl !== undefined) ttls.set(path, ttl)
+  }
+  return { ...copy, znodes, ttls }
+}
+
+function expiredIn({ znodes, ttls }: TreeCopy, root: string): Set<string> {
   const now = Date.now()
   const expired = new Set<string>()
-  const ttls = new Map<string, number | undefined>()
   for (const [path, { data, mtime }] of znodes) {
     // A line of an export that a script has written may have no time.
     if (path === '/' || mtime === 0 || !isWithin(path, root)) continue
-    const map = parentOf(path)
-    if (!ttls.has(map)) ttls.set(map, ttlIn(znodes.get(map)))
-    const ttl = ttls.get(map)
+    const ttl = ttls?.get(parentOf(path))
     if (ttl !== undefined && mtime + ttl <= now && isEntry(nameOf(path), bytesOfData(data))) expired.add(path)
   }
   return expired
@@ -28,7 +59,7 @@ function expiredIn(znodes: Znodes, root: string): Set<string> {
  * @param root the part that will be imported. Throws NO_NODE if that is an expired entry.
  */
 export function withoutExpired(copy: TreeCopy, root = copy.root): TreeCopy {
-  const expired = expiredIn(copy.znodes, root)
+  const expired = expiredIn(copy, root)
   if (expired.has(root))
     throw new ZooKeeperError('NO_NODE', `${root} has expired by the ttl of its map`, { path: root })
   if (expired.size === 0) return copy
@@ -42,15 +73,4 @@ export function withoutExpired(copy: TreeCopy, root = copy.root): TreeCopy {
   }
   const maps = [...counts].map(([map, count]) => `${count} of ${map}`)
   return { ...copy, znodes, notes: [...copy.notes, ...noteOn('expired entries are left out', maps)] }
-}
-
-/** A map of the target keeps its own record, which is then no difference, and also serves a source without one. */
-export function withOwnTtls(copy: TreeCopy, present: Znodes): TreeCopy {
-  const znodes = new Map(copy.znodes)
-  for (const [path, own] of present) {
-    const znode = znodes.get(path)
-    if (znode === undefined || (ttlIn(own) ?? ttlIn(znode)) === undefined) continue
-    if ([own, znode].every(each => !each.data?.length || ttlIn(each))) znodes.set(path, { ...znode, data: own.data })
-  }
-  return { ...copy, znodes }
 }

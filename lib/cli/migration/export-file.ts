@@ -22,8 +22,10 @@ const LINE_BYTES_MAX = 64 * 1024 * 1024
 const LINE_FEED = 0x0a
 
 /** The lines have no line feeds. */
-export function* exportLines({ zxid, znodes }: TreeCopy): Generator<string> {
-  yield JSON.stringify({ format: FORMAT, version: VERSION, zxid: formatZxid(zxid) })
+export function* exportLines({ zxid, znodes, ttls }: TreeCopy): Generator<string> {
+  // Release 0.12 refuses an unknown field in the line of a znode, but not in the header.
+  const mapTtls = ttls?.size ? Object.fromEntries([...ttls].sort(([a], [b]) => (a < b ? -1 : 1))) : undefined
+  yield JSON.stringify({ format: FORMAT, version: VERSION, zxid: formatZxid(zxid), mapTtls })
   for (const [path, znode] of znodes) yield JSON.stringify(fieldsOf(path, znode))
   yield JSON.stringify({ end: true })
 }
@@ -61,14 +63,17 @@ class ExportParser {
   readonly #acls = new AclTable()
   /** Undefined before the header. */
   #zxid: Zxid | undefined
+  #ttls: TreeCopy['ttls']
   #hasEnded = false
 
   add(text: string): void {
     const fields = parsed(text, this.#zxid === undefined ? NO_HEADER : 'not an object of JSON')
     const { end } = fields
     if (this.#hasEnded) throw new SyntaxError('a line after the end')
-    if (this.#zxid === undefined) this.#zxid = readHeader(fields)
-    else if (end === true) this.#hasEnded = true
+    if (this.#zxid === undefined) {
+      this.#zxid = readHeader(fields)
+      this.#ttls = ttlsOf(fields)
+    } else if (end === true) this.#hasEnded = true
     else {
       const [path, znode] = znodeOf(fields)
       if (this.#znodes.has(path)) throw new SyntaxError(`${path} occurs twice`)
@@ -85,7 +90,7 @@ class ExportParser {
     if (zxid === undefined) throw new SyntaxError('the input is empty. The command that wrote it may have failed')
     if (root === undefined) throw new SyntaxError('the export has no znode')
     if (!this.#hasEnded) throw new SyntaxError('the export is cut off: {"end":true} is missing')
-    return { root, znodes: this.#znodes, zxid, epoch: zxid.epoch, notes: [] }
+    return { root, znodes: this.#znodes, zxid, epoch: zxid.epoch, ttls: this.#ttls, notes: [] }
   }
 }
 
@@ -93,6 +98,13 @@ function readHeader({ format, version, zxid }: Fields): Zxid {
   if (format !== FORMAT || typeof version !== 'number') throw new SyntaxError(NO_HEADER)
   if (version === VERSION) return zxidOf('zxid', zxid)
   throw new ZooKeeperError('DATA_TOO_NEW', `the export has version ${version}, and this release reads ${VERSION}`)
+}
+
+function ttlsOf({ mapTtls = {} }: Fields): TreeCopy['ttls'] {
+  const ttls = Object(mapTtls) === mapTtls ? Object.entries(mapTtls as Fields) : undefined
+  if (!ttls?.every(([, ttl]) => typeof ttl === 'number' && ttl > 0))
+    throw new SyntaxError('mapTtls: must be an object with a number above 0 for each path')
+  return new Map(ttls as [string, number][])
 }
 
 function parsed(text: string, message: string): Fields {

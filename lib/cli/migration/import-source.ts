@@ -11,7 +11,7 @@ import { refuse } from '../command.js'
 import { unreadable } from '../input.js'
 import { connectionOf } from '../server-flags.js'
 import { copyFromEnsemble } from './ensemble-reader.js'
-import { withoutExpired } from './expired-entries.js'
+import { withoutExpired, withRecordsAsTtls } from './expired-entries.js'
 import { parseZxid, readExport } from './export-file.js'
 import { digestFlag, FROM, fromFlags, type ImportCall, keyFlag, logFlags, refuseFlags } from './import-flags.js'
 import { copyOfBackup } from './restore.js'
@@ -34,7 +34,8 @@ const LIFETIMES_LOST = 'containers and TTL znodes become persistent: a running e
 export async function withSource<T>(call: ImportCall, use: (source: Source) => Promise<T>): Promise<T> {
   const { from, path, to, 'no-acl': noAcl } = call.flags
   // A new data directory keeps each `mtime`.
-  const partOf = (all: TreeCopy) => subtreeOf('data-dir' in call.flags ? all : withoutExpired(all, path), path, to)
+  const partOf = (all: TreeCopy) =>
+    subtreeOf('data-dir' in call.flags ? all : withoutExpired(withRecordsAsTtls(all), path), path, to)
   if (from === undefined) {
     refuseFlags(call, fromFlags, 'needs --from')
     const name = call.operands[0]!

@@ -22,6 +22,8 @@ export interface TreeCopy {
   readonly zxid: Zxid
   /** The highest epoch of the source. It is above the epoch of `zxid` if the last leader wrote nothing. */
   readonly epoch: number
+  /** The recorded `ttl` of each shared map, by its path at the source. */
+  readonly ttls?: ReadonlyMap<string, number> | undefined
   /** Notes for the operator. */
   readonly notes: readonly string[]
 }

@@ -147,10 +147,9 @@ export class ZnodeHistoryReader<T> {
     if (mustBeMissing && !isGone) throw new ZooKeeperError('BAD_VERSION', `${path} has been created again`, { path })
     const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
     const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
-    const wanted = found.filter(each => this.#restoring(each))
-    const kept = await withoutExpired(wanted, this.#requests, scope)
-    const hasPath = (list: readonly ZnodeDifference[]) => list.some(each => each.path === server)
-    if (hasPath(wanted) && !hasPath(kept)) throw expiredError(path)
+    const kept = await withoutExpired(found, this.#requests, scope)
+    const changesPath = (all: ZnodeDifference[]) => all.some(each => each.path === server && this.#restoring(each))
+    if (changesPath(found) && !changesPath(kept)) throw expiredError(path)
     const steps = this.#stepsFor(kept)
     if (steps.length === 0) return () => this.#requests.stored(path, scope).then(() => [])
     return () => this.#restore(steps, then, recursive, scope)

@@ -11,7 +11,6 @@ import { isWithin } from '../../model/tree/path.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.js'
 import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
-import { withoutRecord } from '../shared/recorded-ttl.js'
 import type { Chroot } from '../values/chroot.js'
 import { bindCodec, type Codec, decodeValue, tryDecode } from '../values/codec.js'
 import { deepFreeze } from '../values/frozen.js'
@@ -103,14 +102,13 @@ export class MirrorCopy<T> implements DecodedZnodes {
   /** Decodes data that are not in the tree, and keeps nothing of them. */
   tryDecode(path: string, data: Uint8Array): Omit<MirroredZnode<T>, 'stat'> {
     if (!this.#decodes(this.nameOf(path))) return { value: undefined }
-    const decoded = tryDecode(this.#boundCodec, withoutRecord(data), this.#chroot.toClient(path))
+    const decoded = tryDecode(this.#boundCodec, data, this.#chroot.toClient(path))
     return { ...decoded, value: deepFreeze(decoded.value) }
   }
 
   /** A root without data has nothing to keep, so a mirror that may read all else stays live. */
   #hide(name: string, changes: Changes<T>): void {
-    const root = name === '' ? this.znodes.present.get(name) : undefined
-    const isEmptyRoot = root && (root.stat.dataLength === 0 || (root.value === undefined && !root.invalid))
+    const isEmptyRoot = name === '' && this.znodes.present.get(name)?.stat.dataLength === 0
     if (this.keepsHidden && !isEmptyRoot) this.hidden.add(name)
     else changes.set(name, undefined)
   }
@@ -139,8 +137,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
     const shared = this.#others.find(this.#codec, path, stat)
     if (shared !== undefined) return { value: shared.value as T | undefined, stat }
     try {
-      const value = decodeValue(this.#boundCodec, withoutRecord(data), this.#chroot.toClient(path))
-      return { value: deepFreeze(value), stat }
+      return { value: deepFreeze(decodeValue(this.#boundCodec, data, this.#chroot.toClient(path))), stat }
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       const last = changes.has(name) ? changes.get(name) : this.znodes.present.get(name)

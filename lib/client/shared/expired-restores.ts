@@ -1,11 +1,13 @@
 /** A restore from the history gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import { nameOf, parentOf } from '../../model/tree/path.js'
+import { zxidToBigint } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Requests } from '../calls/requests.js'
 import type { ZnodeDifference } from '../channel/znode-history.js'
+import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
-import { isEntry, recordedTtl } from './recorded-ttl.js'
+import { isEntry, recordedTtl, ttlPath } from './recorded-ttl.js'
 
 /** An expired entry that is missing, and has children to restore, returns without data. */
 export async function withoutExpired(
@@ -14,20 +16,25 @@ export async function withoutExpired(
   scope: CallScope,
 ): Promise<ZnodeDifference[]> {
   const parents = new Set(differences.map(({ path }) => path !== '/' && parentOf(path)))
-  const ttls = new Map(
-    differences.map(({ path, before, after }) => [path, recordedTtl(before?.data) ?? recordedTtl(after?.data)]),
-  )
-  const presentTtl = (map: string) =>
-    whole
-      .get(map, scope, ({ data }) => recordedTtl(data))
-      .catch(error => {
-        if (!hasCode(error, 'NO_NODE') && !hasCode(error, 'NO_AUTH')) throw error
-        return undefined
-      })
+  const former = new Map(differences.map(({ path, before }) => [path, before]))
+  const ttls = new Map<string, number | undefined>()
+  const read = (map: string, czxid: bigint | undefined) =>
+    czxid === undefined
+      ? undefined
+      : except(
+          ['NO_NODE', 'NO_AUTH'],
+          whole.get(ttlPath(map, czxid), scope, ({ data }) => recordedTtl(data)),
+        )
+  // The map's znode may have been deleted since, and created again.
+  const ttlOf = async (map: string): Promise<number | undefined> => {
+    const present = await read(map, (await except('NO_AUTH', whole.exists(map, scope)))?.czxid)
+    const before = former.get(map)
+    return present ?? read(map, before && zxidToBigint(before.czxid))
+  }
   const hasExpired = async ({ path, before }: ZnodeDifference): Promise<boolean> => {
     if (before === undefined || path === '/' || !isEntry(nameOf(path), before.data)) return false
     const map = parentOf(path)
-    if (!ttls.has(map)) ttls.set(map, await presentTtl(map))
+    if (!ttls.has(map)) ttls.set(map, await ttlOf(map))
     const ttl = ttls.get(map)
     return ttl !== undefined && before.mtime + ttl <= (clock as Clock).wall()
   }

@@ -1,30 +1,39 @@
-/** The form of a map's `ttl` in the data of its znode. docs/internals/format.md "Shared values and maps". */
+/**
+ * The place and form of a map's recorded `ttl`. docs/internals/format.md "Shared values and maps".
+ *
+ * - It lies outside of the map, so that no reader of the map or of a subtree around it sees it.
+ * - It holds for one life of the map's znode. So other znodes that later take that path do not expire.
+ */
+import { hashOfPath } from '../../model/tree/ticket-paths.js'
+import { chrootOf } from '../session/client-internals.js'
+import { Chroot } from '../values/chroot.js'
 import { keyOfName } from './key-names.js'
 
-const START = new TextEncoder().encode('{"sharedMap":')
-const RECORD = /^\{"sharedMap":\{"ttl":([\d.e+-]+)\}\}$/
-const RECORD_BYTES_MAX = 64
+export const TTL_PATHS = '/zookeeper/vivarium-ttl-'
 
 type Data = Uint8Array | null | undefined
 
-export function recordOf(ttl: number): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ sharedMap: { ttl } }))
+/** The path of the record. @param map includes the chroot */
+export function ttlPath(map: string, czxid: bigint): string {
+  return `${TTL_PATHS}${hashOfPath(map)}-${czxid.toString(16)}`
 }
 
-/** Undefined unless the data are a record. Mirrors ask this of each value, so other data are not decoded. */
+/** `ttlPath` for a map as `zk` names it. The result is for a client without a chroot. */
+export function ttlPathFor(zk: object, map: string, czxid: bigint): string {
+  return ttlPath(new Chroot(chrootOf(zk)).toServer(map), czxid)
+}
+
+export function recordOf(ttl: number): Uint8Array {
+  return new TextEncoder().encode(String(ttl))
+}
+
+/** Undefined unless the data are a record. */
 export function recordedTtl(data: Data): number | undefined {
-  if (!data || data.length > RECORD_BYTES_MAX) return undefined
-  for (let at = 0; at < START.length; at++) if (data[at] !== START[at]) return undefined
-  const ttl = Number(RECORD.exec(new TextDecoder().decode(data))?.[1])
+  const ttl = Number(new TextDecoder().decode(data ?? undefined))
   return ttl > 0 ? ttl : undefined
 }
 
-/** A record is no value for the settings, mirror or outer map that has the map's znode. */
-export function withoutRecord(data: Uint8Array | null): Uint8Array | null {
-  return recordedTtl(data) === undefined ? data : null
-}
-
 /** Whether a map takes its child for an entry. */
-export function isEntry(name: string, data: Uint8Array | null): boolean {
-  return Boolean(withoutRecord(data)?.length) && keyOfName(name) !== undefined
+export function isEntry(name: string, data: Data): boolean {
+  return Boolean(data?.length) && keyOfName(name) !== undefined
 }

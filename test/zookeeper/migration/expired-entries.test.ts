@@ -1,16 +1,19 @@
 /** `vivarium import` brings no expired entry of a shared map back. */
+import { createWriteStream } from 'node:fs'
+import { join } from 'node:path'
 import { expect } from 'chai'
-import { sharedMap } from '../../../lib/index.js'
+import { connect, sharedMap } from '../../../lib/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { exits, type OpenPeer, openPeer } from './trees.js'
 
 const HOUR = 3_600_000
-const RECORD = JSON.stringify({ sharedMap: { ttl: HOUR } })
+const RECORD = { '/codes': HOUR }
 
 /** An export of a map with one entry that has expired, and one that has not. */
-function exportOf(record: string | undefined, ...more: object[]): string {
+function exportOf(mapTtls: unknown, ...more: object[]): string {
   const lines = [
-    { format: 'vivarium-export', version: 1 },
-    { path: '/codes', text: record },
+    { format: 'vivarium-export', version: 1, mapTtls },
+    { path: '/codes' },
     { path: '/codes/4711', text: '"ann"', mtime: Date.now() - 2 * HOUR },
     { path: '/codes/new', text: '"bob"', mtime: Date.now() },
     ...more,
@@ -57,6 +60,48 @@ describe('an import of a map with a ttl', () => {
     await map.close()
     await load(0, exportOf(undefined, { path: '/codes/untimed', text: '1' }))
     expect(await keysAt('/codes')).to.deep.equal(['new', 'own', 'untimed'])
+  })
+
+  it('finds the ttl of an export, also of a map below a chroot', async () => {
+    const map = await sharedMap(target.zk.chroot('/app'), '/codes', { ttl: HOUR })
+    await target.zk.create('/app', undefined)
+    await map.set('own', 'eve')
+    await map.close()
+    for (const [chroot, path] of [
+      ['', '/app/codes'],
+      ['/app', '/codes'],
+    ] as const) {
+      const { stdout } = await exits(0, ['export', '/', '--server', target.server + chroot])
+      expect(JSON.parse(stdout.split('\n')[0]!).mapTtls).to.deep.equal({ [path]: HOUR })
+      expect(stdout).not.to.include('vivarium-ttl')
+    }
+  })
+
+  it('finds the ttl of a backup, and does not import its record', async () => {
+    const source = await openPeer()
+    await using peer = source.peer
+    const map = await sharedMap(source.zk, '/codes', { ttl: 1 })
+    await map.set('4711', 'ann')
+    await map.close()
+    const file = join(testFolder(), 'backup')
+    await peer.backup(createWriteStream(file))
+    expect(await source.zk.getChildren('/codes')).to.deep.equal(['4711'])
+    await exits(0, ['import', file, '--server', target.server, '--yes'])
+    expect(await target.zk.getChildren('/codes')).to.deep.equal([])
+    expect((await target.zk.getChildren('/zookeeper')).join()).not.to.include('vivarium-ttl')
+  })
+
+  it('finds the ttl that connect() has recorded where TTL znodes are disabled', async () => {
+    const { peer, server } = await openPeer({ extendedTypesEnabled: false })
+    await using _ = peer
+    const zk = await connect(server)
+    await (await sharedMap(zk, '/codes', { ttl: HOUR })).set('4711', 'ann')
+    await zk.close()
+    expect((await exits(0, ['export', '/codes', '--server', server])).stdout).to.include(JSON.stringify(RECORD))
+  })
+
+  it('refuses an invalid ttl', async () => {
+    for (const ttls of [null, 5, { '/codes': 0 }]) expect((await load(65, exportOf(ttls))).stderr).to.include('mapTtls')
   })
 
   it('takes every entry if neither side has one', async () => {

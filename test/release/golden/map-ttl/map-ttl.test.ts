@@ -15,7 +15,7 @@ describe("the golden directory of a map's ttl", function () {
     await cp(fileURLToPath(new URL('directory', import.meta.url)), dataDir, { recursive: true })
     await using peer = await Peer.open({ id: 1, dataDir })
     await using zk = await peer.client()
-    expect((await zk.withCodec(text).get('/codes')).value).to.equal('{"sharedMap":{"ttl":1000}}')
+    expect((await zk.withCodec(text).get('/zookeeper/vivarium-ttl-1032c4f0-d32010400000004')).value).to.equal('1000')
     const copy = await copyFromEnsemble(zk, '/codes', { acls: false, signal: undefined })
     expect([...copy.znodes.keys()]).to.deep.equal(['/codes', '/codes/4711'])
     expect([...withoutExpired(copy).znodes.keys()]).to.deep.equal(['/codes'])

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import * as z from 'zod'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
+import { ttlPath } from '../../../../lib/client/shared/recorded-ttl.js'
 import { type Client, json, op, Peer, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.js'
 import { Permission } from '../../../../lib/model/tree/acl.js'
 import type { Clock } from '../../../../lib/platform/clock.js'
@@ -146,9 +147,11 @@ describe('a shared map whose entries expire', () => {
 
   it('deletes entries if it may not write below /zookeeper', async () => {
     await world.zk.setAcl('/zookeeper', READ_ONLY)
-    await (await open({ ttl: 1000 }, await withoutLogin())).set('a', 1)
+    const map = await open({ ttl: 1000 }, await withoutLogin())
+    for (const key of 'ab') await map.set(key, 1)
     await advance(MINUTE)
-    expect([await stored(), world.warnings]).to.deep.equal([[], []])
+    expect([await stored(), world.warnings.length]).to.deep.equal([[], 1])
+    expect(world.warnings[0]).to.include('cannot record its ttl')
   })
 
   it('expires many entries in slices, and deletes them soon in few writes', async () => {
@@ -194,7 +197,14 @@ describe('a shared map whose entries expire', () => {
   })
 
   describe('records its ttl', () => {
-    const RECORD = { sharedMap: { ttl: HOUR } }
+    const records = async () => {
+      const names = (await world.zk.getChildren('/zookeeper')).filter(name => name.startsWith('vivarium-ttl-'))
+      return Promise.all(names.map(name => world.zk.get(`/zookeeper/${name}`)))
+    }
+    const recorded = async () => {
+      const path = ttlPath('/m', (await world.zk.exists('/m'))!.czxid)
+      return (await world.zk.exists(path)) && world.stored(path)
+    }
 
     it('at each kind of write, before its client closes, and again after a delete', async () => {
       for (const inTransaction of [false, true]) {
@@ -206,26 +216,33 @@ describe('a shared map whose entries expire', () => {
         await world.zk.delete('/m', { recursive: true })
         await write()
         await zk.close()
-        expect(await world.stored('/m')).to.deep.equal(RECORD)
+        expect(await recorded()).to.equal(HOUR)
         await world.zk.delete('/m', { recursive: true })
       }
     })
 
     it('once, as the last writer has it', async () => {
       const maps = [await open({ ttl: HOUR }), await open({ ttl: MINUTE }), await open({})]
-      for (const [at, expected] of [RECORD, { sharedMap: { ttl: MINUTE } }, undefined].entries()) {
+      for (const [at, expected] of [HOUR, MINUTE, undefined].entries()) {
         for (const key of 'ab') await maps[at]!.set(key, 1)
         await advance(1000)
-        const { value, stat } = await world.zk.get('/m')
-        expect([value, stat.version]).to.deep.equal([expected, at + 1])
+        const found = (await records()).map(({ value, stat }) => [value, stat.version])
+        expect(found).to.deep.equal(expected === undefined ? [] : [[expected, 0]])
       }
     })
 
-    it('in no znode that has other data, and warns once', async () => {
-      await world.zk.create('/m', 'own')
-      for (const map of [await open({}), await open({ ttl: HOUR })]) for (const key of 'ab') await map.set(key, 1)
-      await advance(1000)
-      expect([await world.stored('/m'), world.warnings.length]).to.deep.equal(['own', 1])
+    it('anew after a day, since the record has a TTL', async () => {
+      await (await open({ ttl: HOUR })).set('a', 1)
+      for (const [aheadMs, version] of [
+        [HOUR, 0],
+        [25 * HOUR, 1],
+      ] as const) {
+        await advance(1000)
+        const map = await open({ ttl: HOUR }, await clientAheadBy(() => aheadMs))
+        await map.set('b', aheadMs)
+        await map.close()
+        expect((await records()).map(({ stat }) => stat.version)).to.deep.equal([version])
+      }
     })
   })
 

@@ -1,8 +1,7 @@
 /** What the record of a map's ttl is good for, and whom it must not disturb. */
 import { expect } from 'chai'
-import * as z from 'zod'
 import { UNDO, type UndoOptions } from '../../../../lib/client/calls/history.js'
-import { type Client, json, settings, sharedMap, sharedValue, withSchema } from '../../../../lib/index.js'
+import { type Client, json, sharedMap } from '../../../../lib/index.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 import { rejectionOf } from '../../../support/refusal.js'
 
@@ -59,16 +58,24 @@ describe("the record of a map's ttl", () => {
     expect(values).to.deep.equal([undefined, 1])
   })
 
-  it('is no value for settings, mirrors, shared values and an outer map', async () => {
-    const schema = z.strictObject({ codes: z.record(z.string(), z.number()) })
-    expect((await settings(zk, '/shop', { schema })).value).to.deep.equal({ codes: { new: 2, old: 1 } })
-    const mirror = await zk.mirror(MAP, { codec: withSchema(json, z.number()) })
-    expect(mirror.get('')).to.equal(undefined)
-    const outer = await sharedMap(zk, '/shop')
-    expect([outer.size, await zk.transact(view => outer.in(view).has('codes'))]).to.deep.equal([0, false])
-    const value = await sharedValue(zk, MAP, { schema: z.object({ n: z.number() }), initial: { n: 1 } })
-    expect(value.value).to.deep.equal({ n: 1 })
-    await value.update(({ n }) => ({ n: n + 1 }))
-    expect((await zk.get(MAP)).value).to.deep.equal({ n: 2 })
+  it('is seen by no reader of the map, or of a subtree around it', async () => {
+    const { value, stat } = await zk.get(MAP)
+    expect([value, stat.version, await zk.getChildren(MAP)]).to.deep.equal([undefined, 0, ['new', 'old']])
+    expect(await zk.getChildren('/shop')).to.deep.equal(['codes'])
+  })
+
+  it('serves a restore into a map that was created again', async () => {
+    await zk.delete(MAP, { recursive: true })
+    await zk.create(MAP, undefined)
+    expect(await zk.restoreAt(MAP, full, { recursive: true })).to.deep.equal([`${MAP}/new`])
+  })
+
+  it('ends no znode that takes the path of a deleted map', async () => {
+    await zk.delete(MAP, { recursive: true })
+    await zk.create(`${MAP}/plain`, 1, { parents: true })
+    const zxid = await zk.sync()
+    await ensemble.advance(2 * TTL)
+    await zk.delete(`${MAP}/plain`)
+    expect(await zk.restoreAt(MAP, zxid, { recursive: true })).to.deep.equal([`${MAP}/plain`])
   })
 })
