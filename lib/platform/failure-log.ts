@@ -1,4 +1,5 @@
 /** Logs the failures of the application's callbacks at a bounded rate. `times` counts those of one line. */
+import { fieldOf } from '../model/errors.js'
 import { RateLimit } from '../model/rate-limit.js'
 import type { ClientClock } from './clock.js'
 import type { LogFields } from './logger.js'
@@ -23,7 +24,7 @@ export class FailureLog {
   /** @param message one of a small set */
   write(message: string, fields: LogFields): void {
     const { path, error } = fields
-    const { code, name } = Object(error)
+    const [code, name] = [fieldOf(error, 'code'), fieldOf(error, 'name')]
     const kind = `${message} ${path} ${[code, name].find(each => typeof each === 'string')}`
     if (this.#kinds.size < KINDS_MAX) this.#kinds.add(kind)
     const times = this.#limit.admit(this.#clock.now(), this.#kinds.has(kind) ? kind : message)

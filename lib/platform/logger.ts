@@ -3,7 +3,7 @@
  *
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
-import { ZooKeeperError } from '../model/errors.js'
+import { fieldOf, reasonIn, textOf, ZooKeeperError } from '../model/errors.js'
 import { currentContext } from './async-context.js'
 import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.js'
 
@@ -126,13 +126,15 @@ function visible(value: unknown, outer: readonly unknown[], edit: (text: string)
   // Under Jest, the errors of Node.js come from another realm.
   const isError = value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
   if (!isError && !Array.isArray(value)) return value
-  if (outer.length === DEPTH_MAX || outer.includes(value)) return edit(String(value))
+  if (outer.length === DEPTH_MAX || outer.includes(value)) return edit(textOf(value))
   const inner = [...outer, value]
   if (Array.isArray(value)) return value.map(each => visible(each, inner, edit))
-  const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(value))
   const own = { writable: true, configurable: true }
+  // V8 formats a stack when it is first replaced, which throws if the name or the message has no text.
+  const blank = Object.defineProperty(new Error(), 'stack', { ...own, value: undefined })
+  const copy = Object.setPrototypeOf(blank, Object.getPrototypeOf(value))
   for (const name of new Set([...ERROR_FIELDS, ...Object.keys(value as Error)])) {
-    const field = visible(Reflect.get(value as Error, name), inner, edit)
+    const field = visible(fieldOf(value, name), inner, edit)
     Object.defineProperty(copy, name, { ...own, value: field, enumerable: field !== undefined })
   }
   // An inherited toJSON may omit the stack, or read private fields that the copy lacks.
@@ -155,21 +157,22 @@ export function logLine(message: string, fields: LogFields = {}): string {
 
 function show(value: unknown): string {
   if (typeof value === 'object' && value !== null && !(value instanceof Error)) return jsonOf(value)
-  const text = value instanceof Error ? withCauses(value, CAUSES_MAX) : String(value)
+  const text = value instanceof Error ? withCauses(value, CAUSES_MAX) : textOf(value)
   return BARE.test(text) ? text : JSON.stringify(text)
 }
 
-function withCauses({ stack, message, cause }: Error, left: number): string {
-  const own = stack ?? message
+function withCauses(error: Error, left: number): string {
+  const own = textOf(fieldOf(error, 'stack') ?? fieldOf(error, 'message'))
+  const cause = fieldOf(error, 'cause')
   if (cause === undefined || left === 0) return own
   return `${own}\ncaused by ${cause instanceof Error ? withCauses(cause, left - 1) : show(cause)}`
 }
 
 function jsonOf(value: object): string {
-  const plain = (_: string, each: unknown) => (typeof each === 'bigint' || each instanceof Error ? String(each) : each)
+  const plain = (_: string, each: unknown) => (typeof each === 'bigint' || each instanceof Error ? textOf(each) : each)
   try {
     return JSON.stringify(value, plain)
   } catch (error) {
-    return JSON.stringify(`not printable: ${(error as Error).message}`)
+    return JSON.stringify(`not printable: ${reasonIn(error)}`)
   }
 }

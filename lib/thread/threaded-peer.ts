@@ -15,7 +15,7 @@ import type { ApplicationHeap } from '../host/monitors/application-heap.js'
 import type { Addresses, RunningPeer } from '../host/running-peer.js'
 import type { Inspected, Question } from '../host/status/peer-inspection.js'
 import type { StatusReport } from '../host/status/status-report.js'
-import type { ZooKeeperError } from '../model/errors.js'
+import { textOf, type ZooKeeperError } from '../model/errors.js'
 import {
   blockingCause,
   causeFields,
@@ -158,7 +158,7 @@ export class ThreadedPeer implements RunningPeer {
       health = withCause(health, warningCause('load-failed', loadFailure))
     const thrown = this.#options.loggerFailure()
     if (thrown === undefined) return health
-    return withCause(health, warningCause('logger-failed', `the logger threw: ${String(thrown)}`))
+    return withCause(health, warningCause('logger-failed', `the logger threw: ${textOf(thrown)}`))
   }
 
   async readings(): Promise<readonly Reading[] | undefined> {

@@ -33,7 +33,7 @@ export class MapKeys {
       const longestFirst = [...entries].sort((a, b) => b.length - a.length)
       return entries.size === 0 ? fields : withVisibleErrors(fields, text => longestFirst.reduce(shorten, text))
     } catch {
-      // A getter of an error has thrown. The logger's guard reads it too, and reports that.
+      // A proxy has thrown. The logger's guard reads it too, and reports that.
       return fields
     }
   }

@@ -3,8 +3,10 @@
  * - No job starts unless all are valid.
  * - An error never leaves a job. It is logged, and the job starts again while the client lives.
  */
+
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
+import { textOf } from '../../model/errors.js'
 import { systemClock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { backOff, pause, waitFor } from '../../platform/waits.js'
@@ -62,7 +64,7 @@ export class JobRunner {
         if (await this.#hasClientEnded())
           return this.#logger.warn(
             `${name} stops, because the client has ended`,
-            withShortKeys(this.#zk, { path, why: String(error) }, error),
+            withShortKeys(this.#zk, { path, why: textOf(error) }, error),
           )
         if (clock.now() - began > RETRY_LONGEST_MS) failures = 0
         const delayMs = backOff(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS)

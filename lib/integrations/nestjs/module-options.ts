@@ -1,5 +1,7 @@
 /** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
+
 import { type ConfigurableModuleAsyncOptions, Logger as NestLogger } from '@nestjs/common'
+import { textOf } from '../../model/errors.js'
 import { type Logger, logLine } from '../../platform/logger.js'
 import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import type { StartOptions } from '../../start/start-options.js'
@@ -48,7 +50,7 @@ function nestLogger(): Logger {
     error(message, fields = {}) {
       const { error } = fields
       // Nest takes the stack as an argument of its own.
-      if (error instanceof Error) nest.error(logLine(message, { ...fields, error: String(error) }), error.stack)
+      if (error instanceof Error) nest.error(logLine(message, { ...fields, error: textOf(error) }), error.stack)
       else nest.error(logLine(message, fields))
     },
   }
