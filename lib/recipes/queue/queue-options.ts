@@ -12,6 +12,7 @@ import {
 } from '../../client/values/schema.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { isBytes } from '../../model/is-bytes.js'
+import { onRejection } from '../../platform/async-context.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { backOff } from '../../platform/waits.js'
 import type { RecipeOptions } from '../lease/recipe-options.js'
@@ -115,12 +116,19 @@ function backoffOf(zk: AnyClient, path: string, option: QueueOptions['backoff'])
   const usual = (failures: number) => backOff(failures - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
   if (option === undefined) return usual
   if (typeof option !== 'function') {
+    if (typeof option !== 'number')
+      throw badArguments(
+        'Queue: backoff must be a number of ms, or a function such as failures => failures * 1000',
+        path,
+      )
     checkDelay('Queue', option, 'backoff')
     return () => option
   }
   return failures => {
     try {
       const ms = option(failures)
+      // A promise is logged as an invalid result.
+      onRejection(ms, () => undefined)
       checkDelay('Queue', ms, 'the result of backoff')
       return ms
     } catch (error) {

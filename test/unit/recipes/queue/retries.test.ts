@@ -105,6 +105,7 @@ describe('the retries of a queue', () => {
     ['for a number', 30_000, [30, 30, 30]],
     ['for a function', (failures: number) => failures * 100_000, [100, 200, 300]],
     ['for a function that throws', throws, [1, 2, 4]],
+    ['for a function that rejects', fail as never, [1, 2, 4]],
     ['for a function that returns no time', () => Number.NaN, [1, 2, 4]],
   ] as const)
     it(`wait ${seconds} s ${name}`, async () => {
@@ -117,6 +118,22 @@ describe('the retries of a queue', () => {
       expect(await queue.counts()).to.include({ dead: 1 })
       expect(heard.lines.join().includes('backoff of a queue')).to.equal(name.includes('that'))
     })
+
+  it('handle the rejection of an async backoff, and name the forms of the option', async () => {
+    const rejection = fail()
+    let isHandled = false
+    rejection.catch(() => undefined)
+    rejection.catch = () => {
+      isHandled = true
+      return rejection
+    }
+    queue = new Queue(zk, '/q', { backoff: () => rejection as never })
+    await queue.put(1)
+    void resultOf(queue.work(fail))
+    await ensemble.advance(100)
+    expect(isHandled).to.equal(true)
+    expect(() => new Queue(zk, '/q', { backoff: { delay: 1 } as never })).to.throw('a number of ms, or a function')
+  })
 
   it('refuse wrong options, and a wrong delay of postpone', async () => {
     const wrong = [
