@@ -1,10 +1,13 @@
-/** Logs why a peer waits: each new reason or next step once, and a warning every 30 s. */
+/** Logs why a peer waits: each new reason or next step once, and a warning every 30 s. A new refusal warns at once. */
 import type { HealthCause } from '../../model/health-causes.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 
 const WARN_EVERY_MS = 30_000
+
+/** The next step for a refusal of the store that no wait removes. */
+export const AFTER_REFUSAL = "Check the URL of the store, its certificate and this instance's permissions"
 
 export function waitLog(clock: Clock, logger: Logger, message: string): (why: string | HealthCause) => void {
   let last: string | undefined
@@ -17,7 +20,8 @@ export function waitLog(clock: Clock, logger: Logger, message: string): (why: st
     // The errors of a store that fails differ in each try, by the names of objects and files.
     const isOfStore = fields.health === 'store-unavailable' || fields.health === 'store-full'
     const text = JSON.stringify(isOfStore ? [fields.health, fields.next] : fields)
-    if (warnings.admit(clock.now()) > 0) logger.warn(message, fields)
+    const isNewRefusal = fields.next === AFTER_REFUSAL && text !== last
+    if (warnings.admit(clock.now()) > 0 || isNewRefusal) logger.warn(message, fields)
     else if (text !== last) logger.info(message, fields)
     last = text
   }

@@ -39,7 +39,7 @@ export function statusOf(error: unknown): number | undefined {
     .find(each => typeof each === 'number')
 }
 
-function causesOf(error: unknown): Failure[] {
+export function causesOf(error: unknown): Failure[] {
   const chain: Failure[] = []
   for (let each = error; each && chain.length < CAUSES_MAX; each = (each as Error).cause) chain.push(each as Failure)
   return chain
