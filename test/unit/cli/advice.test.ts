@@ -27,4 +27,15 @@ describe('the error about the URL of a database in the wrong place', () => {
       }
     }
   })
+
+  it('has none of the keywords of libpq', async () => {
+    for (const text of ['host=db password=hunter2 user=a', "host=db password = 'a \\' hunter2'", 'password=a"hunter2'])
+      for (const words of [
+        ['ls', text],
+        ['ls', '--server', text],
+      ])
+        expect((await vivarium(words)).stderr)
+          .to.include('BAD_ARGUMENTS')
+          .and.not.include('hunter2')
+  })
 })

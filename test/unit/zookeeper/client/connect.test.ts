@@ -328,6 +328,18 @@ describe('connect', () => {
       })
     })
 
+    for (const wrong of [
+      'host=db password=hunter2',
+      '"host=db password=hunter2,,"',
+      'app:hunter2/a@db/shop',
+      '/run password=hunter2',
+      'db/a//password=hunter2',
+      'sqlserver://db;password=hunter2',
+    ])
+      it(`are not quoted if they may have a password: ${wrong}`, () => {
+        expect(() => parseConnectString(wrong)).to.throw(/^BAD_ARGUMENTS(?!.*hunter2)/)
+      })
+
     for (const wrong of ['', 'a,,b', 'a:0', 'a:70000', 'a:b', '::1', 'a/b/', 'a:1/x,b:1/x', 'zk://a', 'unix:', '/a', 1])
       it(`are refused: ${JSON.stringify(wrong)}`, async () => {
         expect(await failure(servers.connect(wrong as string))).to.match(/^BAD_ARGUMENTS/)
