@@ -11,6 +11,7 @@ import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { LOSSES_MAX, type LossyRestore, lossesBetween } from '../../model/messages/durability.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { ZERO, zxidFromBigint } from '../../model/zxid.js'
 import { NEVER_ABORTS } from '../../platform/waits.js'
@@ -53,7 +54,8 @@ export class IdBlocks {
       const stat = losses.length > 0 && (await untilDone(internals, signal, () => zk.exists(path, { signal })))
       if (stat)
         this.#warn(lossesSince(stat, losses), 'the ensemble was recovered from a copy that may lack the last writes')
-      return this.#counter.add(size, { signal })
+      // The callers of `next` have their own timeouts, which may be longer than the client's.
+      return this.#counter.add(size, { signal, timeout: TIMER_MS_MAX })
     }
     return untilDone(internals, signal, async () => {
       const { last, stat } = await turns.use(

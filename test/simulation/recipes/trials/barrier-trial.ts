@@ -1,6 +1,7 @@
 /** Callers that set a barrier, remove it, and wait for it. K9: each call resolves only after its condition has held. */
 import { Barrier } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
+import { PATIENT_MS } from '../life.js'
 import type { MakeTrial } from './trial.js'
 
 const PATH = '/recipes/barrier'
@@ -15,7 +16,7 @@ export const barrierTrial: MakeTrial = ({ chain, random }) => ({
       const over = await life.wait(
         what,
         async limits => {
-          await barrier[what](limits)
+          await barrier[what]({ ...limits, timeout: limits.timeout ?? PATIENT_MS })
           return true
         },
         () => !life.goesOn,

@@ -30,6 +30,16 @@ async function chrooted(ensemble: Awaited<ReturnType<typeof openEnsemble>>): Pro
 }
 
 describe('the blocks of ids', () => {
+  it('wait as long as their caller, also beyond the timeout of the client', async () => {
+    await using ensemble = await openEnsemble(3)
+    const zk = await ensemble.client(1, { timeout: 1000, sessionTimeoutMs: 40_000 })
+    for (const id of [2, 3]) ensemble.pause(id)
+    const id = new IdAllocator(zk, '/ids').next({ timeout: 60_000 })
+    await ensemble.advance(3000)
+    for (const id of [2, 3]) ensemble.resume(id)
+    expect(await id).to.equal(1)
+  })
+
   it('A21: give no id of a block that a restore has lost while it waited for the store', async () => {
     await using ensemble = await openEnsemble(1)
     const zk = await chrooted(ensemble)
