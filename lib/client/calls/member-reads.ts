@@ -58,6 +58,6 @@ export function textIn(data: Data): string {
   return new TextDecoder().decode(data ?? undefined)
 }
 
-export function listIn([dynamic, config]: readonly Data[]): DynamicConfig {
+function listIn([dynamic, config]: readonly Data[]): DynamicConfig {
   return parseAs(isDynamicConfig, textIn(dynamic)) ?? readConfigText(textIn(config))
 }
