@@ -5,7 +5,6 @@
  * The comment above a code is its row in docs/reference/errors.md. If a call can reject with the code, the comment
  * begins with the outcome: `not-applied`, or `either` if `error.outcome` may also be `unknown`.
  */
-import { inspect } from 'node:util'
 
 /** Codes that ZooKeeper has, with its numbers (KeeperException.Code). */
 export const zookeeperCodes = {
@@ -239,14 +238,7 @@ export function hasCode(error: unknown, code: ErrorCode): boolean {
 /** The message of any thrown value, without the code if it is a ZooKeeperError of any copy of this package. */
 export function reasonIn(error: unknown): string {
   if (error instanceof ZooKeeperError) return error.message.slice(error.code.length + 2)
-  return textOf(error instanceof Error ? fieldOf(error, 'message') : error)
-}
-
-/** As `String`, but it never throws, and shows the fields of an object. Nested objects often hold credentials. */
-export function textOf(thrown: unknown): string {
-  const text = unlessThrows(() => String(thrown))
-  if (text !== undefined && text !== '[object Object]') return text
-  return unlessThrows(() => inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY })) ?? 'not printable'
+  return unlessThrows(() => String(error instanceof Error ? error.message : error)) ?? 'not printable'
 }
 
 /** A field of any thrown value. Undefined if its getter throws. */
@@ -254,7 +246,7 @@ export function fieldOf(thrown: unknown, name: string): unknown {
   return unlessThrows(() => Object(thrown)[name])
 }
 
-function unlessThrows<T>(read: () => T): T | undefined {
+export function unlessThrows<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch {

@@ -3,7 +3,8 @@
  *
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
-import { fieldOf, reasonIn, textOf, ZooKeeperError } from '../model/errors.js'
+import { fieldOf, reasonIn, ZooKeeperError } from '../model/errors.js'
+import { textOf } from '../model/thrown-text.js'
 import { currentContext } from './async-context.js'
 import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.js'
 

@@ -15,7 +15,7 @@ import type { ApplicationHeap } from '../host/monitors/application-heap.js'
 import type { Addresses, RunningPeer } from '../host/running-peer.js'
 import type { Inspected, Question } from '../host/status/peer-inspection.js'
 import type { StatusReport } from '../host/status/status-report.js'
-import { textOf, type ZooKeeperError } from '../model/errors.js'
+import type { ZooKeeperError } from '../model/errors.js'
 import {
   blockingCause,
   causeFields,
@@ -26,6 +26,7 @@ import {
   warningCause,
   withCause,
 } from '../model/health-causes.js'
+import { textOf } from '../model/thrown-text.js'
 import { THREAD_READINGS_MS } from '../model/timing.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
 import type { Clock } from '../platform/clock.js'

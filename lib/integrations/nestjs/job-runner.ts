@@ -6,7 +6,7 @@
 
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { textOf } from '../../model/errors.js'
+import { textOf } from '../../model/thrown-text.js'
 import { systemClock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { backOff, pause, waitFor } from '../../platform/waits.js'

@@ -1,7 +1,7 @@
 /** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
 
 import { type ConfigurableModuleAsyncOptions, Logger as NestLogger } from '@nestjs/common'
-import { textOf } from '../../model/errors.js'
+import { textOf } from '../../model/thrown-text.js'
 import { type Logger, logLine } from '../../platform/logger.js'
 import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import type { StartOptions } from '../../start/start-options.js'
