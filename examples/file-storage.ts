@@ -105,7 +105,7 @@ export class FileStorage implements Storage {
   }
 
   async *readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
-    for (let last = after; ; ) {
+    for (let last = after; ;) {
       const { base, log } = this.#opened
       if (isAfter(base, last)) throw new ZooKeeperError('HISTORY_PURGED', 'the log begins later')
       const at = sameZxid(base, last) ? 0 : log.findIndex(({ zxid }) => sameZxid(zxid, last)) + 1

@@ -65,8 +65,7 @@ export interface MemberStatus {
 
 /** The answer to a job. */
 export type Answer =
-  | { readonly kind: 'result'; readonly result: unknown }
-  | { readonly kind: 'error'; readonly error: string }
+  { readonly kind: 'result'; readonly result: unknown } | { readonly kind: 'error'; readonly error: string }
 
 interface Member {
   readonly child: ChildProcess

@@ -59,7 +59,7 @@ async function begin(): Promise<void> {
   } catch (error) {
     say(`cannot open: ${(error as Error).message}`)
     process.exitCode = 1
-    return process.disconnect()
+    return process.disconnect!()
   }
   const opened = peer
   const report = () => send({ kind: 'status', status: statusOf(opened) })
@@ -153,7 +153,7 @@ async function end(): Promise<void> {
   await leave()
   await begun // a peer that is still opening cannot be closed yet
   await peer?.close()
-  if (process.connected) process.disconnect()
+  if (process.connected) process.disconnect!()
 }
 
 function hexadecimal(zxid: bigint): string {

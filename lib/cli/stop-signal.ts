@@ -19,7 +19,7 @@ type Receiver = (signal: NodeJS.Signals) => void
 export class Stop {
   readonly #controller = new AbortController()
   /** Its reason is the name of the signal. */
-  readonly signal = this.#controller.signal
+  readonly signal: AbortSignal = this.#controller.signal
   #receiver: Receiver | undefined
 
   deliver(signal: NodeJS.Signals): void {

@@ -45,7 +45,7 @@ function readUpTo(file: string, count: number): Buffer {
   const buffer = Buffer.alloc(count)
   const descriptor = openSync(file, 'r')
   try {
-    for (let length = 0; ; ) {
+    for (let length = 0; ;) {
       const read = length < count ? readSync(descriptor, buffer, length, count - length, null) : 0
       if (read === 0) return buffer.subarray(0, length)
       length += read

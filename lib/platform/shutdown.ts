@@ -77,7 +77,7 @@ export const systemShutdownRuntime: ShutdownRuntime = {
 
 export class Shutdown {
   readonly #controller = new AbortController()
-  readonly signal = this.#controller.signal
+  readonly signal: AbortSignal = this.#controller.signal
   readonly #abort = bindContext((reason: ZooKeeperError) => this.#controller.abort(reason))
   /** The first signal of the process. */
   received: NodeJS.Signals | undefined

@@ -25,7 +25,7 @@ export async function openBesideService(path: string, dependencies: BackendDepen
 
 /** A service that has started beside a script fails when that ends, and its next start opens the peer. */
 async function endWithService(path: string, backend: Backend, { signal, ended }: BackendDependencies): Promise<void> {
-  for (let misses = 0; misses < MISSES_MAX; ) {
+  for (let misses = 0; misses < MISSES_MAX;) {
     await pause(systemClock(), CHECK_MS, signal)
     if (signal.aborted) return
     misses = backend.health().ok || (await isListening(path)) ? 0 : misses + 1

@@ -124,7 +124,7 @@ export async function keepQuorum(
   signal: AbortSignal,
 ): Promise<void> {
   const clock = systemClock()
-  for (let dueAt = clock.now() + startGapMs + PM2_WITHOUT_QUORUM_MS; ; ) {
+  for (let dueAt = clock.now() + startGapMs + PM2_WITHOUT_QUORUM_MS; ;) {
     await pause(clock, CHECK_MS, signal)
     if (signal.aborted) return
     const { serving } = recentStatus(peer)

@@ -56,7 +56,10 @@ export class Throttle {
   }
 
   /** @param request rejects with an `HttpError` if the server has answered */
-  async send<T>(request: (isRetry: boolean) => Promise<T>, signal = new AbortController().signal): Promise<T> {
+  async send<T>(
+    request: (isRetry: boolean) => Promise<T>,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<T> {
     const clock = this.#clock
     const deadline = clock.now() + WAIT_MS_MAX
     if (this.#heldMs > WAIT_MS_MAX) {

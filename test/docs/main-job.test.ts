@@ -114,7 +114,7 @@ describe('npm start', function () {
     const program = start('--for', '110s')
     const [, supervisor] = await program.line(/kill -USR2 (\d+)/)
     await everyMember(program, 'members: 1, 2, 3')
-    for (let isReplaced = false; !isReplaced; ) {
+    for (let isReplaced = false; !isReplaced;) {
       const { leader, pid, survivors } = await lastLeader(program)
       const frozenAt = await freeze(program, pid)
       const tookOver = `member [${survivors.join('')}]  took over from member ${leader} after \\d+ ms`

@@ -4,7 +4,8 @@
  * - Texts are any well-formed Unicode, and include names that are special on plain objects.
  * - Data may be null or empty.
  */
-import fc, { type Arbitrary } from 'fast-check'
+import type { Arbitrary } from 'fast-check'
+import * as fc from 'fast-check'
 import { type ReplyCode, zookeeperCodes } from '../../lib/model/errors.js'
 import type { PeerId, SessionId } from '../../lib/model/ids.js'
 import type { PeerMessage } from '../../lib/model/messages/messages.js'

@@ -68,7 +68,7 @@ export class RunningCommand {
 
   /** Waits for a line on either stream. Rejects if the command ends without it. */
   async line(pattern: RegExp): Promise<string> {
-    for (let hasEnded = false; ; ) {
+    for (let hasEnded = false; ;) {
       const found = this.#lines.find(line => pattern.test(line))
       if (found !== undefined) return found
       if (hasEnded) throw new Error(`the command ended without ${pattern}:\n${this.#text}`)

@@ -6,7 +6,7 @@
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { join } from 'node:path'
-import { BasicTracerProvider } from '@opentelemetry/sdk-trace-base'
+import { TracerProvider } from '@opentelemetry/sdk-trace'
 import { freePorts } from '../../../lib/cli/bench/free-ports.js'
 import { type Client, Peer } from '../../../lib/index.js'
 import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
@@ -93,7 +93,7 @@ function listen(): () => void {
 
 /** Every call is sampled, and so has the leader's span too. The spans are not exported. */
 function trace(): () => void {
-  return bridgeTracing({ tracerProvider: new BasicTracerProvider() })
+  return bridgeTracing({ tracerProvider: new TracerProvider() })
 }
 
 /** Opens an ensemble, adds its members to `peers`, and returns a client of its leader. */

@@ -204,7 +204,7 @@ async function updatesPerSecond(service: Service, ms: number, kind: UpdateKind):
 /** One change at a time, because a listener may skip a value that is already outdated. */
 async function settingMs(service: Service, ms: number): Promise<number[]> {
   const times: number[] = []
-  for (const end = monotonicMs() + ms / 2; monotonicMs() < end; ) {
+  for (const end = monotonicMs() + ms / 2; monotonicMs() < end;) {
     await service.ask(1, 'sets', { ms, callsMax: 1, pauseMs: PAUSE_MS })
     times.push(Math.max(...(await arrivals(service, 3)).map(({ sentAt, at }) => at - sentAt)))
   }

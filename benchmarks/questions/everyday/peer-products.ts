@@ -144,7 +144,7 @@ async function redis(port: string, changed: Listener): Promise<Product> {
     })
     .subscribe('config')
   async function update(by = 1) {
-    for (let written = null; written === null; ) {
+    for (let written = null; written === null;) {
       const [, [, count]] = await client.pipeline().watch('count').get('count').exec()
       written = await client
         .multi()

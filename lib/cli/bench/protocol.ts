@@ -84,8 +84,7 @@ export interface Calls {
 }
 
 export type ToProcess =
-  | { readonly kind: 'step'; readonly id: number; readonly step: keyof Steps; readonly given: readonly unknown[] }
-  | Seen
+  { readonly kind: 'step'; readonly id: number; readonly step: keyof Steps; readonly given: readonly unknown[] } | Seen
 
 export type FromProcess =
   | { readonly kind: 'result'; readonly id: number; readonly result: unknown }

@@ -68,7 +68,7 @@ export async function readSubtree(
   const found: [string, Znode][] = []
   const vanished: string[] = []
   const acls = options.acls ? new AclTable() : undefined
-  for (let level = [root]; level.length > 0; ) {
+  for (let level = [root]; level.length > 0;) {
     const below: string[] = []
     await pipelined(level, options, async path => {
       try {

@@ -110,7 +110,7 @@ export async function* walkSubtree(
 /** Parents before their children. Many znodes are listed in one round trip. */
 async function descendantsOf(requests: Requests, root: string, scope: CallScope): Promise<string[]> {
   const paths = [root]
-  for (let first = 0; first < paths.length; ) {
+  for (let first = 0; first < paths.length;) {
     const some = paths.slice(first, first + REQUESTS_AT_ONCE)
     first += some.length
     const lists = await Promise.all(some.map(path => except('NO_NODE', requests.children(path, scope))))

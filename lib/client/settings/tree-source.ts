@@ -20,8 +20,7 @@ import { jsonReading } from './readings.js'
 
 /** The decoded content of a znode with the text that it was read from, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly source?: string; readonly error?: undefined }
-  | { readonly error: string }
+  { readonly value: unknown; readonly source?: string; readonly error?: undefined } | { readonly error: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)

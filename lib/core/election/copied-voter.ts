@@ -39,7 +39,7 @@ export class CopiedVoter {
   #best(own: Vote, othersIn: (vote: Vote) => readonly PeerId[]): Vote | undefined {
     let best = own
     // A later member list may have further voters.
-    for (let before: Vote | undefined; before !== best; ) {
+    for (let before: Vote | undefined; before !== best;) {
       before = best
       for (const id of othersIn(before)) {
         const heard = this.#heard.get(id)

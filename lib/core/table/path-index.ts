@@ -86,7 +86,7 @@ export class PathIndex {
     const before = this.#buckets
     this.#buckets = new Int32Array(2 * before.length).fill(NO_ROW)
     for (let bucket = 0; bucket < before.length; bucket++) {
-      for (let row = before[bucket]!; row !== NO_ROW; ) {
+      for (let row = before[bucket]!; row !== NO_ROW;) {
         const next = this.#next.get(row)
         this.#link(row)
         row = next

@@ -35,7 +35,7 @@ export class MemberConfigSearch {
   async run(): Promise<StoredMemberConfig> {
     const { location, logger } = this.#context
     try {
-      for (let identity = await location.take(); ; ) {
+      for (let identity = await location.take(); ;) {
         const memberConfig = await this.#find(identity)
         if (typeof memberConfig === 'object') return memberConfig
         if (identity === undefined && location.hasRestored && (await location.hasRestored())) {

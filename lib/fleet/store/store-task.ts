@@ -35,7 +35,7 @@ export abstract class StoreTask {
       trigger = this.trigger
       if (trigger !== before) this.wake()
     })
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       this.#isDue = false
       let ms: number
       try {

@@ -70,7 +70,7 @@ export class BackupCheck {
 
   #takeChunk(chunk: Uint8Array): void {
     try {
-      for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+      for (const entry = new SnapshotChunkReader(chunk); entry.next();) {
         const path = entry.key()
         this.#takeZnode(
           path,

@@ -150,7 +150,7 @@ export async function* checkpointRecords(
   const writer = new SnapshotChunkWriter(RECORD_BYTES)
   let { digest } = checkpoint
   for await (const stored of checkpoint.chunks) {
-    for (const entry = new SnapshotChunkReader(stored); entry.next(); ) {
+    for (const entry = new SnapshotChunkReader(stored); entry.next();) {
       const value = entry.value()
       if (entry.kind === 'session')
         digest = { ...digest, ...subtractFromDigest(digest, sessionChecksum(decodeSession(value))) }

@@ -77,7 +77,7 @@ class Input {
   /** Returns fewer bytes only at the end of the file. */
   async upTo(length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length)
-    for (let filled = 0; ; ) {
+    for (let filled = 0; ;) {
       const part = this.#rest.subarray(0, length - filled)
       bytes.set(part, filled)
       filled += part.length

@@ -46,7 +46,7 @@ export class LogReplay {
     if (isAfter(log().base, since)) return 'gone'
     try {
       if (!(await this.#knows(since))) return 'foreign'
-      for (let at = since; ; ) {
+      for (let at = since; ;) {
         // Requested before reading. Otherwise a group commit during the reading would be missed.
         const grown = logGrown()
         const reached = await this.#read(at)

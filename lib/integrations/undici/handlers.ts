@@ -1,16 +1,18 @@
 /**
  * The handler of a request, in both of undici's interfaces. The version of the caller decides which one arrives.
- * - The `fetch` of Node.js 20 to 24 has `onConnect` and `onError`. undici 6 and 7 take those.
- * - The `fetch` of Node.js 26 has `onRequestStart` and `onResponseError`. undici 7 and 8 take those.
+ * - The older one has `onConnect` and `onError`. undici 7 takes those, and libraries with such a copy send them.
+ * - The `fetch` of Node.js has `onRequestStart` and `onResponseError`. undici 7 and 8 take those.
  */
 import type { Dispatcher } from 'undici'
 import * as undici from 'undici'
 import { currentContext } from '../../platform/async-context.js'
 
-export type Handler = Dispatcher.DispatchHandler
+export type Handler = Dispatcher.DispatchHandler & { onError?(error: Error): void }
 type Dispatching = Pick<Dispatcher, 'dispatch'>
 
-const { Dispatcher1Wrapper } = undici as { readonly Dispatcher1Wrapper?: new (inner: Dispatching) => Dispatching }
+const { Dispatcher1Wrapper } = undici as unknown as {
+  readonly Dispatcher1Wrapper?: new (inner: Dispatching) => Dispatching
+}
 
 /** Converts a handler of the older interface, if the installed undici needs that. */
 export function withKnownHandlers(inner: Dispatching): Dispatching {

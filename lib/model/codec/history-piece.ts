@@ -167,7 +167,7 @@ function readLegacyStates(frame: Buffer, wanted: (path: string, zxid: Zxid) => b
   const reader = new CborReader(frame, 0, 0, 'DATA_CORRUPT')
   const shared = new SharedParts()
   const found: ReplacedZnode[] = []
-  for (let end = 0; end < frame.length; ) {
+  for (let end = 0; end < frame.length;) {
     const start = end + 4
     end = start + uint32At(frame, end)
     if (end > frame.length) reader.fail('a replaced state longer than its piece')

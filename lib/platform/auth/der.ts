@@ -34,7 +34,7 @@ export class Der {
   /** The values in a sequence, a set or an explicit tag. */
   *[Symbol.iterator](): Generator<Der, undefined> {
     if ((this.tag & CONSTRUCTED) === 0) throw damaged()
-    for (let rest = this.content; rest.length > 0; ) {
+    for (let rest = this.content; rest.length > 0;) {
       const item = new Der(rest)
       rest = rest.subarray(item.bytes.length)
       yield item

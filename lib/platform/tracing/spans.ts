@@ -96,15 +96,13 @@ export interface LeaderSpan extends CommonSpan {
 
 /** A span as its publisher sees it. */
 export type Open<S> = { -readonly [K in keyof S]: S[K] }
-/** Node has `hasSubscribers` since 20.13. Its types for version 20 lack it. */
-type SpanChannel<S extends object> = TracingChannel<unknown, S> & { readonly hasSubscribers: boolean }
 
-export const callChannel = tracingChannel('vivarium:call') as SpanChannel<CallSpan>
-export const leaderChannel = tracingChannel('vivarium:leader') as SpanChannel<LeaderSpan>
+export const callChannel = tracingChannel<CallSpan>('vivarium:call')
+export const leaderChannel = tracingChannel<LeaderSpan>('vivarium:leader')
 
 /** Sets the result of a span, and publishes its last events. */
 export function finish<S extends CallSpan | LeaderSpan>(
-  channel: SpanChannel<S>,
+  channel: TracingChannel<S>,
   span: Open<S>,
   outcome: SpanOutcome,
   code: ErrorCode | undefined,

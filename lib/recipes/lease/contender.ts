@@ -80,7 +80,7 @@ export async function createContenders(zk: AnyClient, joining: Joining, signal: 
   joins.set(internals, limits.set(path, limit))
   await limit.acquire(signal)
   try {
-    for (const retry = new Retry(internals, signal); ; ) {
+    for (const retry = new Retry(internals, signal); ;) {
       const session = internals.session ?? (await internals.nextSession({ signal }))
       const contenders = await new ContenderZnodes(zk, joining, session, limit).join(signal)
       if (contenders !== undefined) return contenders
@@ -155,7 +155,7 @@ class ContenderZnodes {
     const { parents: paths, acl, parentsExist } = this.#joining
     const read = () => allOf(paths, path => readParent(this.#zk, path, signal, acl))
     let parents = parentsExist && acl ? paths.map((path): Parent => ({ path, acl, missing: [] })) : await read()
-    for (const retry = new Retry(this.#internals, signal); ; ) {
+    for (const retry = new Retry(this.#internals, signal); ;) {
       try {
         const { grouped } = this.#joins
         if (grouped !== undefined) await unlessAborted(signal, Promise.allSettled([grouped]))

@@ -255,7 +255,7 @@ async function retryUntilDone<R>(
   signal: AbortSignal | undefined,
   attempt: () => Promise<R>,
 ): Promise<R> {
-  for (let conflicts = 0; ; ) {
+  for (let conflicts = 0; ;) {
     const began = internals.clock.now()
     try {
       return await answered(internals, signal, attempt)

@@ -47,7 +47,7 @@ export async function contend(
   wait: (contender: OwnContender) => Promise<Lease | undefined>,
 ): Promise<Lease> {
   const joining = { parents: [queue.path], label: queue.label, data, acl: queue.acl }
-  for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+  for (const retry = new Retry(internalsOf(zk), signal); ;) {
     try {
       const contenders = await createContenders(zk, joining, signal)
       const lease = await leaseOrLeave(contenders[0]!, signal, wait)

@@ -80,7 +80,7 @@ export async function readStatus(
 export async function cancel(context: QueueContext, hash: string, signal: AbortSignal): Promise<boolean> {
   const { zk, layout, folders } = context
   await sync(context, signal)
-  for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+  for (const retry = new Retry(internalsOf(zk), signal); ;) {
     const { item } = (await readKeys(context, [hash], signal)).get(hash)!
     if (item?.status === undefined) await internalsOf(zk).durability.stored(undefined, signal)
     if (item?.status === undefined || item.status === 'running') return false

@@ -106,7 +106,7 @@ export async function readKeys(
   const internals = internalsOf(zk)
   const keys = new Map<string, KeyState>()
   const retry = new Retry(internals, signal)
-  for (const left = [...hashes]; left.length > 0; ) {
+  for (const left = [...hashes]; left.length > 0;) {
     const some = left.splice(0, KEYS_AT_ONCE)
     const steps = some.map(hash => op.getChildren(layout.key(hash)))
     const results = await answered(internals, signal, () => zk.multiRead(steps, { signal }))

@@ -319,7 +319,7 @@ async function readLists(context: QueueContext, signal: AbortSignal): Promise<st
   const { zk, layout, folders } = context
   const internals = internalsOf(zk)
   const list = (path: string) => answered(internals, signal, () => zk.getChildren(path, { signal }))
-  for (const retry = new Retry(internals, signal); ; ) {
+  for (const retry = new Retry(internals, signal); ;) {
     try {
       const returned = list(layout.returned).catch(async error => {
         if (hasCode(error, 'NO_NODE')) await createRecordFolder(context, signal)

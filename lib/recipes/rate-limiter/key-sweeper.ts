@@ -68,7 +68,7 @@ export class KeySweeper {
     const { internals, root, zk, path } = this.#store
     const withdraw = running.offer(zk, path, this)
     this.#isRunning = true
-    for (let hasKeys = true; hasKeys || this.#wasUsed; ) {
+    for (let hasKeys = true; hasKeys || this.#wasUsed;) {
       this.#wasUsed = false
       try {
         hasKeys = await untilDone(internals, undefined, () => this.#look())

@@ -86,7 +86,7 @@ export class TopicWriter {
     // Messages of the same event-loop turn join the first write.
     await undefined
     // A write that does not wait is not refused in an outage. So only messages that waited at a confirmation go on.
-    for (let ahead = 0; this.#waiting.size > 0; ) {
+    for (let ahead = 0; this.#waiting.size > 0;) {
       const batch = this.#nextBatch()
       ahead -= batch.length
       const waits = ahead < 0 || this.#waiting.size === 0
@@ -141,7 +141,7 @@ export class TopicWriter {
   ): Promise<number | undefined> {
     const internals = this.#internals
     const { messages } = this.#layout
-    for (const retry = new Retry(internals, undefined); ; ) {
+    for (const retry = new Retry(internals, undefined); ;) {
       try {
         this.#acl ??= await aclFor(this.#zk, messages, signal, this.#aclOption)
         return await this.#attempt(batch, this.#acl, waits, signal)
@@ -211,7 +211,7 @@ export class TopicWriter {
       if (listed.length <= this.#backlog * (1 + SLACK)) return
       for (let at = 0; at < old.length; at += DELETES_MAX) await this.#delete(old.slice(at, at + DELETES_MAX))
     }
-    for (const retry = new Retry(internals, undefined); ; ) {
+    for (const retry = new Retry(internals, undefined); ;) {
       const before = old?.length
       try {
         return await untilDone(internals, undefined, attempt)

@@ -107,7 +107,7 @@ export class Cleaner {
       await exclusively(step)
       await this.#journal.compact([journalRange], { isLow, stopped, exclusively })
     }
-    for (let more = true; more && !stopped(); ) {
+    for (let more = true; more && !stopped();) {
       const bytesMax = (await this.#tree.spareBytes({ liveBytes: tree.liveBytes })) * PACKING_SHARE
       more = bytesMax > 0 && !(await tree.pack(packStep, stopped, { bytesMax, isLow }))
       await this.#tree.compact(tree.sizedRanges(), { isLow: isLow || more, stopped, exclusively })

@@ -213,7 +213,7 @@ export class MemoryStorage implements Storage {
     return {
       write: async chunk => {
         this.#requireOpen()
-        for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+        for (const entry = new SnapshotChunkReader(chunk); entry.next();) {
           const key = entry.key()
           if (entry.kind === 'session') sessions.set(key as SessionId, decodeSession(entry.value()))
           else nodes.add(key, decodeStoredZnode(entry.frame, entry.valueStart, entry.valueEnd, pathState(key), shared))

@@ -42,7 +42,7 @@ export class TransportBench implements Bench {
     return this.#keep(this.fixture.createAt(address))
   }
 
-  async dial(address: string, dialler = this.create(), signal = never): Promise<Recorder> {
+  async dial(address: string, dialler = this.create(), signal: AbortSignal = never): Promise<Recorder> {
     return this.#record(await dialler.dial(address, { signal }))
   }
 

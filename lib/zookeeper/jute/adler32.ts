@@ -8,7 +8,7 @@ const RUN_BYTES = 5552
 export function adler32(bytes: Uint8Array, adler = 1): number {
   let a = adler & 0xffff
   let b = adler >>> 16
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = Math.min(at + RUN_BYTES, bytes.length)
     for (; at < end; at++) {
       a += bytes[at]!

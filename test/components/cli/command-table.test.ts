@@ -1,7 +1,7 @@
 /** Checks the command table against its help, its usage errors and docs/reference/command-line.md. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { commandsOf } from '../../../lib/cli/command.js'
 import { commandTable } from '../../../lib/cli/command-table.js'
 import { formatAclEntry, parseAcl } from '../../../lib/cli/commands/znodes/acl-text.js'
@@ -67,8 +67,8 @@ describe('the table of commands', () => {
     expect(parseAcl(entries.join()).map(formatAclEntry)).to.deep.equal(entries)
   })
 
-  it('parses back every string that it has quoted', () => {
-    fc.assert(
+  it('parses back every string that it has quoted', async () => {
+    await fc.assert(
       fc.property(fc.string({ minLength: 1 }), fc.constantFrom('', "'", '"'), (text, quote) => {
         expect(wordsOf(quote + typedAs(text, quote || undefined) + quote)).to.deep.equal([text])
       }),

@@ -19,7 +19,7 @@ const faults = {
   block() {
     // The block begins after the answer.
     setImmediate(() => {
-      for (const end = performance.now() + 4000; performance.now() < end; );
+      for (const end = performance.now() + 4000; performance.now() < end;);
     })
   },
   // The clock of this process only.

@@ -2,7 +2,7 @@
 export interface Decoder<T = unknown> {
   readonly name: string
   /** Returns about `count` valid encodings. */
-  samples(seed: number, count: number): readonly Uint8Array[]
+  samples(seed: number, count: number): readonly Uint8Array[] | Promise<readonly Uint8Array[]>
   decode(bytes: Buffer): T
   encode?(value: T): Uint8Array
   readonly loose?: boolean

@@ -7,7 +7,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import fc, { type Arbitrary } from 'fast-check'
+import type { Arbitrary } from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeCborValue, encodeCborValue } from '../../../lib/model/codec/cbor.js'
 import { crc32 } from '../../../lib/model/codec/checksum.js'
 import { decodeMessage, encodeMessage } from '../../../lib/model/codec/message-codec.js'
@@ -71,7 +72,8 @@ function row<T>(decoder: Decoder<T>): Decoder {
 }
 
 function sampled<T>(values: Arbitrary<T>, encode: (value: T) => Uint8Array): Decoder['samples'] {
-  return (seed, count) => fc.sample(values, { seed, numRuns: count }).map(value => Uint8Array.from(encode(value)))
+  return async (seed, count) =>
+    (await fc.sample(values, { seed, numRuns: count })).map(value => Uint8Array.from(encode(value)))
 }
 
 /** Accepts only a ZooKeeperError with one of these codes that hides no other error. */
@@ -91,7 +93,7 @@ function reseal(bytes: Buffer, start = 0, end = bytes.length): void {
 }
 
 function resealGroup(bytes: Buffer): void {
-  for (let at = 5; at + 8 <= bytes.length; ) {
+  for (let at = 5; at + 8 <= bytes.length;) {
     const end = at + 4 + bytes.readUInt32BE(at)
     if (end > bytes.length - 4) break
     reseal(bytes, at + 4, end)
@@ -110,7 +112,7 @@ function resealMessage(bytes: Buffer): void {
 
 /** Corrects the checksums of the values of a chunk, then that of the chunk. */
 function resealChunk(bytes: Buffer): void {
-  for (let at = 5; at + 9 <= bytes.length; ) {
+  for (let at = 5; at + 9 <= bytes.length;) {
     const valueAt = at + 5 + bytes.readUInt32BE(at + 1)
     if (valueAt + 4 > bytes.length) break
     const end = valueAt + 4 + bytes.readUInt32BE(valueAt)
@@ -138,7 +140,7 @@ function resealIdentity(bytes: Buffer): void {
 }
 
 function resealManifest(bytes: Buffer): void {
-  for (let at = 0; at + 7 <= bytes.length; ) {
+  for (let at = 0; at + 7 <= bytes.length;) {
     const end = at + 7 + bytes.readUInt16LE(at + 4)
     if (end > bytes.length) return
     bytes.writeUInt32LE(maskedCrc32c(viewOf(bytes), at + 6, end), at)
@@ -151,7 +153,7 @@ function resealTable(bytes: Buffer): void {
   const footer = bytes.length - 48
   if (footer < 0) return
   const numbers: number[] = []
-  for (let at = footer; at < footer + 40 && numbers.length < 4; ) {
+  for (let at = footer; at < footer + 40 && numbers.length < 4;) {
     let value = 0
     for (let factor = 1; ; factor *= 0x80) {
       const byte = bytes[at++]!
@@ -243,7 +245,7 @@ function goldenFiles(pattern: RegExp, bytesMax: number): readonly Uint8Array[] {
 }
 
 /** Valid Snappy: literals, and copies of earlier output. */
-function snappySamples(seed: number, count: number): readonly Uint8Array[] {
+function snappySamples(seed: number, count: number) {
   const part = fc.record({
     literal: fc.uint8Array({ minLength: 1, maxLength: 60 }),
     copy: fc.integer({ min: 1, max: 64 }),
@@ -284,12 +286,11 @@ function framesOf(bytes: Buffer): { step: number; frames: Buffer[]; rest: Buffer
 /** The first byte selects the record type of the rest. */
 const juteRecord: Decoder<{ index: number; value: unknown }> = {
   name: 'record of jute',
-  samples: (seed, count) =>
-    juteValues.flatMap(([, , values], index) =>
-      fc
-        .sample(values, { seed, numRuns: Math.ceil(count / juteValues.length) })
-        .map(value => encodeJute({ index, value })),
-    ),
+  async samples(seed, count) {
+    const numRuns = Math.ceil(count / juteValues.length)
+    const all = await Promise.all(juteValues.map(([, , values]) => fc.sample(values, { seed, numRuns })))
+    return all.flatMap((values, index) => values.map(value => encodeJute({ index, value })))
+  },
   decode(bytes) {
     const index = bytes.length === 0 ? 0 : bytes[0]! % juteValues.length
     return { index, value: juteValues[index]![1].read(new JuteReader(bytes.subarray(1))) }

@@ -44,10 +44,15 @@ export interface FuzzOptions {
   readonly samples?: number
 }
 
-export function fuzz(decoder: Decoder, frames: number, seed: number, options: FuzzOptions = {}): FuzzResult {
+export async function fuzz(
+  decoder: Decoder,
+  frames: number,
+  seed: number,
+  options: FuzzOptions = {},
+): Promise<FuzzResult> {
   const { findingsMax = 3, warmUp = 3000, samples: count = 400 } = options
   const { name } = decoder
-  const samples = decoder.samples(seed, count)
+  const samples = await decoder.samples(seed, count)
   const random = new FaultRandom(seed, name)
   const mutator = new Mutator(random, samples, decoder.repair?.bind(decoder))
   const findings: string[] = []

@@ -26,38 +26,38 @@ function mutantDecoder(decode: (bytes: Buffer) => Uint8Array): Decoder {
   }
 }
 
-function found(decoder: Decoder, frames = 20_000): string {
-  return fuzz(decoder, frames, 1, { findingsMax: 1, samples: 100 }).findings.join()
+async function found(decoder: Decoder, frames = 20_000): Promise<string> {
+  return (await fuzz(decoder, frames, 1, { findingsMax: 1, samples: 100 })).findings.join()
 }
 
 describe('malformed input', function () {
   this.timeout(60_000)
 
   for (const decoder of decoders) {
-    it(`R5: ends with the error of its decoder: ${decoder.name}`, () => {
-      expect(fuzz(decoder, 1000, 1, { warmUp: 200, samples: 40 }).findings).to.deep.equal([])
+    it(`R5: ends with the error of its decoder: ${decoder.name}`, async () => {
+      expect((await fuzz(decoder, 1000, 1, { warmUp: 200, samples: 40 })).findings).to.deep.equal([])
     })
   }
 
-  it('finds nothing wrong with a decoder that is right @mutant', () => {
+  it('finds nothing wrong with a decoder that is right @mutant', async () => {
     const right = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) !== bytes.length - 4) malformed()
       return bytes.subarray(4)
     })
-    expect(found(right)).to.equal('')
+    expect(await found(right)).to.equal('')
   })
 
-  it('finds a decoder that trusts a length @mutant', () => {
+  it('finds a decoder that trusts a length @mutant', async () => {
     const trusting = mutantDecoder(bytes => {
       if (bytes.length < 4) malformed()
       const body = new Uint8Array(Math.min(bytes.readUInt32BE(0), 2 ** 30))
       body.set(bytes.subarray(4, 4 + body.length))
       return body.length === bytes.length - 4 ? body : malformed()
     })
-    expect(found(trusting)).to.match(/allocates \d+ bytes|takes [\d.]+ ms/)
+    expect(await found(trusting)).to.match(/allocates \d+ bytes|takes [\d.]+ ms/)
   })
 
-  it('finds a decoder whose time grows with the square of its input @mutant', () => {
+  it('finds a decoder whose time grows with the square of its input @mutant', async () => {
     const slow = mutantDecoder(bytes => {
       let sum = 0
       for (let i = 0; i < bytes.length; i++) for (let j = 0; j < bytes.length; j++) sum += bytes[j]!
@@ -65,14 +65,14 @@ describe('malformed input', function () {
         ? bytes.subarray(4)
         : malformed()
     })
-    expect(found(slow, 100_000)).to.match(/takes [\d.]+ ms/)
+    expect(await found(slow, 100_000)).to.match(/takes [\d.]+ ms/)
   })
 
-  it('finds an error that is not the decoder’s own, also behind one that is @mutant', () => {
+  it('finds an error that is not the decoder’s own, also behind one that is @mutant', async () => {
     const careless = mutantDecoder(bytes =>
       bytes.readUInt32BE(0) === bytes.length - 4 ? bytes.subarray(4) : malformed(),
     )
-    expect(found(careless)).to.match(/ends with RangeError/)
+    expect(await found(careless)).to.match(/ends with RangeError/)
     const hiding = mutantDecoder(bytes => {
       try {
         return careless.decode(bytes) as Uint8Array
@@ -80,30 +80,30 @@ describe('malformed input', function () {
         throw new ZooKeeperError('PROTOCOL_ERROR', 'malformed', { cause })
       }
     })
-    expect(found({ ...hiding, isTyped: codes('PROTOCOL_ERROR') })).to.match(/cause: RangeError/)
+    expect(await found({ ...hiding, isTyped: codes('PROTOCOL_ERROR') })).to.match(/cause: RangeError/)
   })
 
-  it('finds a mutant of a real decoder: one that ignores bytes after its last item @mutant', () => {
+  it('finds a mutant of a real decoder: one that ignores bytes after its last item @mutant', async () => {
     const { prototype } = CborReader
     const { finish } = prototype
     prototype.finish = () => {}
     try {
       for (const name of ['peer message', 'txn', 'session', 'log record'])
-        expect(found(decoders.find(each => each.name === name)!)).to.match(/is accepted and comes back as/)
+        expect(await found(decoders.find(each => each.name === name)!)).to.match(/is accepted and comes back as/)
     } finally {
       prototype.finish = finish
     }
   })
 
-  it('finds a second form of one value @mutant', () => {
+  it('finds a second form of one value @mutant', async () => {
     const lax = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) > bytes.length - 4) malformed()
       return bytes.subarray(4, 4 + bytes.readUInt32BE(0))
     })
-    expect(found(lax)).to.match(/is accepted and comes back as/)
+    expect(await found(lax)).to.match(/is accepted and comes back as/)
   })
 
-  it('finds a state that a bad input leaves behind, and memory that is kept @mutant', () => {
+  it('finds a state that a bad input leaves behind, and memory that is kept @mutant', async () => {
     let broken = false
     const spoilt = mutantDecoder(bytes => {
       if (broken) malformed()
@@ -113,17 +113,17 @@ describe('malformed input', function () {
       }
       return bytes.subarray(4)
     })
-    expect(found(spoilt)).to.match(/refuses a valid input afterwards/)
+    expect(await found(spoilt)).to.match(/refuses a valid input afterwards/)
     const kept: number[][] = []
     const keeping = mutantDecoder(() => {
       kept.push(new Array(100).fill(0))
       return malformed()
     })
     delete (keeping as { encode?: unknown }).encode
-    const samples = keeping.samples(1, 3)
+    const samples = await keeping.samples(1, 3)
     // The decoder must accept the valid samples, and keeps memory only for the others.
     const { decode } = keeping
     keeping.decode = bytes => (samples.some(sample => bytes.equals(sample)) ? bytes : decode(bytes))
-    expect(found(keeping)).to.match(/keeps \d+ bytes/)
+    expect(await found(keeping)).to.match(/keeps \d+ bytes/)
   })
 })

@@ -28,7 +28,7 @@ if (![frames, seed, jobs].every(Number.isInteger) || frames < 1 || jobs < 1 || n
 }
 
 if (values.decoder !== undefined) {
-  const result = fuzz(decoders.find(({ name }) => name === values.decoder)!, frames, seed)
+  const result = await fuzz(decoders.find(({ name }) => name === values.decoder)!, frames, seed)
   const { name, accepted, slowestMs, keptBytes, cpuMs, findings } = result
   console.log(
     `${name.padEnd(22)} ${frames} inputs, ${accepted} accepted, slowest ${slowestMs.toFixed(2)} ms, ` +

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Client, json, op, Peer, raw, ZooKeeperError } from '../../../lib/index.js'
 import { onBuild } from '../../support/children.js'
 import { contents, leavesNothing } from '../../support/refusal.js'
@@ -81,7 +81,7 @@ describe('bad input: values', () => {
         const clients = [await peer.client({ codec: raw }), await peer.client({ codec: json })] as Client<unknown>[]
         const codes = new Map<string, number>()
         await fc.assert(
-          fc.asyncProperty(fc.nat(1), fc.array(call, { maxLength: 5 }), async (which, calls) => {
+          fc.property(fc.nat(1), fc.array(call, { maxLength: 5 }), async (which, calls) => {
             const zk = clients[which]!
             const called = calls.map(async ([name, ...args]) => (zk[name] as (...args: unknown[]) => unknown)(...args))
             for (const result of await Promise.allSettled(called)) {

@@ -69,7 +69,7 @@ describe('Bus over TCP', () => {
     const [member, client] = [await open(zk), await open(await remote())]
     const heard = await listen(member)
     member.messages$('news').subscribe(() => {
-      for (const end = performance.now() + 0.2; performance.now() < end; );
+      for (const end = performance.now() + 0.2; performance.now() < end;);
     })
     let [before, most] = [0, 0]
     const timer = setInterval(() => {
@@ -118,7 +118,8 @@ describe('Bus over TCP', () => {
     const seen: Buffer[] = []
     const proxy = createServer(from => {
       const to = connect(busPort, '127.0.0.1')
-      for (const socket of [from, to]) socket.on('data', bytes => seen.push(bytes)).on('error', () => undefined)
+      for (const socket of [from, to])
+        socket.on('data', (bytes: Buffer) => seen.push(bytes)).on('error', () => undefined)
       from.pipe(to).pipe(from)
     }).listen(0, '127.0.0.1')
     closing.push(() => proxy.close())

@@ -204,7 +204,7 @@ describe('the AdminServer', () => {
       stopped.abort()
       expect(await gone).to.equal('gone')
       // The server notices the closed connection a little later.
-      for (let status = 429; status !== 200; ) {
+      for (let status = 429; status !== 200;) {
         const next = await ask(peer, ROOT, '?streaming=false')
         expect([200, 429]).to.include(next.status)
         ;({ status } = next)

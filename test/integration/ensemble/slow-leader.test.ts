@@ -51,7 +51,7 @@ describe('three peers, the disks of which are slow', function () {
     const successor = ensemble.leader
     expect(successor).to.not.equal(leader)
     const { epoch } = ensemble.peers.get(successor)!.status
-    for (const until = steadyClock.now() + 1000; steadyClock.now() < until; ) await write()
+    for (const until = steadyClock.now() + 1000; steadyClock.now() < until;) await write()
     expect(ensemble.peers.get(successor)!.status.epoch).to.equal(epoch)
     expect(ensemble.leader).to.equal(successor)
     expect(said.filter(each => each.includes('this leader is slow'))).to.have.length(1)
@@ -69,7 +69,7 @@ describe('three peers, the disks of which are slow', function () {
     const client = await ensemble.client(1)
     await client.create('/a', '0')
     for (const disk of disks.values()) disk.delayMs = 100
-    for (const until = steadyClock.now() + 2500; steadyClock.now() < until; )
+    for (const until = steadyClock.now() + 2500; steadyClock.now() < until;)
       await Promise.all([client.set('/a', '1'), client.set('/a', '2')])
     expect(ensemble.leader).to.equal(leader)
     expect(ensemble.peers.get(leader)!.status.epoch).to.equal(epoch)

@@ -93,7 +93,7 @@ describe('GroupDispatcher', () => {
         const goOn = () => true
         const onComplete = () => resolve(tenant.getStore())
         const handler = { onConnect: goOn, onHeaders: goOn, onData: goOn, onComplete, onError: reject }
-        orders.dispatch({ path: '/', method: 'GET' }, handler)
+        orders.dispatch({ path: '/', method: 'GET' }, handler as object)
       })
     const seen = await Promise.all(['ada', 'bob'].map(name => tenant.run(name, contextAtEnd)))
     tenant.disable()

@@ -52,5 +52,5 @@ if (cluster.isPrimary) {
   }
   process.send!(outcomes)
   for (const worker of workers) worker.process.kill('SIGKILL')
-  process.disconnect()
+  process.disconnect!()
 } else await work()

@@ -97,7 +97,7 @@ describe('the thread of a member', function () {
     })
 
     it('names a blocked application in health, status, metrics and the log', async () => {
-      for (const end = Date.now() + 900; Date.now() < end; );
+      for (const end = Date.now() + 900; Date.now() < end;);
       const blocked = zk.health().causes.find(({ code }) => code === 'event-loop-blocked')
       expect(blocked?.message).to.match(/^the application blocked its event loop for \d+ ms/)
       expect(zk.peer!.status.stalls.longestMs).to.be.at.least(700)

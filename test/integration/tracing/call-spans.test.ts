@@ -110,7 +110,7 @@ describe('the span of a call', () => {
 
   it('runs the call in a store that is bound to the start', async () => {
     const store = new AsyncLocalStorage<unknown>()
-    const { start } = tracingChannel<unknown, CallSpan>('vivarium:call')
+    const { start } = tracingChannel<CallSpan, unknown>('vivarium:call')
     start.bindStore(store, span => span.operation)
     try {
       expect((await zk.update('/a', () => `${store.getStore()}`)).value).to.equal('update')

@@ -2,7 +2,7 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { context, createTraceState, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { expect } from 'chai'
 import { type Client, connect, Peer } from '../../../lib/index.js'
 import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/index.js'
@@ -24,7 +24,7 @@ const hasSubscribers = () =>
 
 describe('bridgeTracing', () => {
   const exporter = new InMemorySpanExporter()
-  const tracerProvider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
+  const tracerProvider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] })
   const names = () => exporter.getFinishedSpans().map(({ name }) => name)
   let peer: Peer
   let zk: Client

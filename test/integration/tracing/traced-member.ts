@@ -3,13 +3,13 @@
  * Its arguments are the ports of both members.
  */
 import { once } from 'node:events'
-import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'
+import { SimpleSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
 import { Peer } from '../../../lib/index.js'
 import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 
 const [one, two] = process.argv.slice(2).map(Number)
-const printer = new SimpleSpanProcessor({
+const printer: SpanExporter = {
   export(spans, done) {
     for (const span of spans) {
       const { name, attributes, parentSpanContext } = span
@@ -27,8 +27,10 @@ const printer = new SimpleSpanProcessor({
     done({ code: 0 })
   },
   shutdown: async () => undefined,
+}
+bridgeTracing({
+  tracerProvider: new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter: printer })] }),
 })
-bridgeTracing({ tracerProvider: new BasicTracerProvider({ spanProcessors: [printer] }) })
 const members = { 1: `tcp://127.0.0.1:${one}`, 2: `tcp://127.0.0.1:${two}` }
 const peer = await Peer.open({ id: 2, dataDir: ':memory:', members, transport: tcp({ port: two! }) })
 console.log('open')

@@ -23,7 +23,7 @@ function crashAfterRollout(instances: number, atOnce: number): RuleTest {
     mutant: [{ file: 'lib/host/members/departures.ts', from: 'this.released.add(released)', to: 'void 0' }],
     async play(fleet, run) {
       fleet.application.isIdle = false
-      for (const old = fleet.wanted; old.length > 0; ) {
+      for (const old = fleet.wanted; old.length > 0;) {
         const added = fleet.add(atOnce)
         await run.until('the new pods serve', () => added.every(({ serves }) => serves))
         await Promise.all(old.splice(0, atOnce).map(each => deletePod(fleet, each)))

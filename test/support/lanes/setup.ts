@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { existsSync } from 'node:fs'
 import inspector from 'node:inspector'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Mocha from 'mocha'
 import { removeTestFolders } from '../temporary-folders.js'
 import { recordTime } from './file-times.js'

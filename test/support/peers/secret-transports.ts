@@ -96,7 +96,7 @@ export class SecretBench {
   proxy(acceptor: Transport, forward: Forward): Promise<string> {
     const pass = (from: Socket, to: Socket, direction: 'out' | 'back') => {
       let index = 0
-      from.on('data', chunk => to.write(forward(chunk, direction, index++))).on('close', () => to.end())
+      from.on('data', (chunk: Buffer) => to.write(forward(chunk, direction, index++))).on('close', () => to.end())
     }
     return this.serve(near => {
       const far = this.connect(acceptor)

@@ -1,5 +1,6 @@
 /** An arbitrary for every record of lib/zookeeper/jute/records.ts, and for requests. For unit tests and the fuzzer. */
-import fc, { type Arbitrary } from 'fast-check'
+import type { Arbitrary } from 'fast-check'
+import * as fc from 'fast-check'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import * as records from '../../../lib/zookeeper/jute/records.js'
 import type { Jute } from '../../../lib/zookeeper/jute/schema.js'

@@ -1,13 +1,13 @@
 import { deepStrictEqual } from 'node:assert'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { withField, withoutField } from '../../../lib/cli/commands/znodes/json-edit.js'
 
 describe('an edit of JSON text', () => {
-  it('changes one field of any object', () => {
+  it('changes one field of any object', async () => {
     const name = fc.oneof(fc.constantFrom('a', '__proto__', '"', '\\', '{:,'), fc.string())
     const object = fc.dictionary(name, fc.jsonValue())
-    fc.assert(
+    await fc.assert(
       fc.property(object, name, fc.json(), fc.constantFrom('', '\t'), (fields, key, json, indent) => {
         const text = JSON.stringify({ outer: fields }, undefined, indent)
         const expected = new Map(Object.entries(JSON.parse(text).outer))

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Input } from '../../../lib/core/input.js'
 import { Inbox } from '../../../lib/host/inbox.js'
 import type { ClientId } from '../../../lib/model/ids.js'
@@ -8,8 +8,8 @@ const tick: Input = { kind: 'tick' }
 const left = (client: number): Input => ({ kind: 'clientDetached', client: client as ClientId })
 
 describe('inbox', () => {
-  it('is FIFO for any interleaving of pushes and takes', () => {
-    fc.assert(
+  it('is FIFO for any interleaving of pushes and takes', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.constant('take'), fc.nat(9000)), { maxLength: 200, size: 'max' }), script => {
         const inbox = new Inbox()
         const model: number[] = []

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   EPOCHS_END,
   epochAfter,
@@ -30,8 +30,8 @@ describe('the fence of a zxid', () => {
     expect(fenceOf(zxid(EPOCHS_END - 1, 2 ** 18 - 1))).to.equal(Number.MAX_SAFE_INTEGER)
   })
 
-  it('K1: stays in a snapshot for ZooKeeper, and grows with its next epoch', () => {
-    fc.assert(
+  it('K1: stays in a snapshot for ZooKeeper, and grows with its next epoch', async () => {
+    await fc.assert(
       fc.property(zxids, last => {
         const low = inLowEpoch(last)
         expect([fenceOf(low), zxidToBigint(low)]).to.deep.equal([fenceOf(last), BigInt(fenceOf(last))])
@@ -41,8 +41,8 @@ describe('the fence of a zxid', () => {
     )
   })
 
-  it('K1: grows with the next epoch', () => {
-    fc.assert(
+  it('K1: grows with the next epoch', async () => {
+    await fc.assert(
       fc.property(zxids, fc.nat(3), (last, failed) => {
         const epoch = nextEpoch(last.epoch + failed, last)
         expect(epoch).to.be.above(last.epoch + failed)
@@ -60,9 +60,9 @@ describe('the fence of a zxid', () => {
 })
 
 describe('the first epoch of an ensemble that continues another one', () => {
-  it('K1: has higher fences than the old one reaches in a thousand more elections', () => {
+  it('K1: has higher fences than the old one reaches in a thousand more elections', async () => {
     const old = zxids.filter(({ epoch }) => epoch < HIGH_EPOCH_MIN - 1100 || epoch >= HIGH_EPOCH_MIN)
-    fc.assert(
+    await fc.assert(
       fc.property(old, fc.nat(400 * DAY), (last, seconds) => {
         const fence = fenceOf(zxid(successorEpoch(last, NOW, seconds), 1))
         expect(fence).to.be.above(fenceOf(zxid(last.epoch + 999, MAX_COUNTER)))
@@ -93,8 +93,8 @@ describe('the first epoch of an ensemble that continues another one', () => {
 })
 
 describe('the epoch after an ensemble with a store', () => {
-  it('J6: passes one election for each second, if that ensemble is far ahead of the clock', () => {
-    fc.assert(
+  it('J6: passes one election for each second, if that ensemble is far ahead of the clock', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1001, max: 1e9 }), fc.nat(MAX_COUNTER), fc.nat(DAY), (ahead, counter, seconds) => {
         const last = zxid(epochAt(NOW + 1000 * seconds) + ahead, counter)
         const epoch = epochAfter({ last, knownAt: NOW, isRecorded: true }, NOW + 1000 * seconds, true)

@@ -1,6 +1,6 @@
 /** The counts of one instance, beside a plain list of tokens. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   KEYS_MAX,
   KeyCounts,
@@ -19,7 +19,7 @@ function moveAll(from: KeyCounts, to: KeyCounts, now: number, nowThere = now): M
 }
 
 describe('KeyCounts', () => {
-  it('answers as a list of tokens does, also when the key moves to an instance with another clock', () => {
+  it('answers as a list of tokens does, also when the key moves to an instance with another clock', async () => {
     const step = fc.record({
       purpose: fc.constantFrom('take', 'take', 'take', 'peek', 'refund', 'reset'),
       cost: fc.integer({ min: 1, max: 3 }),
@@ -49,7 +49,7 @@ describe('KeyCounts', () => {
         ])
       }
     })
-    fc.assert(agrees)
+    await fc.assert(agrees)
   })
 
   it('keeps a busy key small, and counts its tokens for a window and at most 1 % longer', () => {

@@ -1,6 +1,6 @@
 /** What the suite of RateLimiter cannot show on every channel: clocks, exact moments, and the limits of its input. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { HeldSessions } from '../../../lib/client/session/held-sessions.js'
 import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
 import { op, type ZooKeeperError } from '../../../lib/index.js'
@@ -133,7 +133,7 @@ describe('RateLimiter', () => {
 })
 
 describe('the record of a key', () => {
-  it('K12: stays short by merging, and frees no token earlier for that', () => {
+  it('K12: stays short by merging, and frees no token earlier for that', async () => {
     const writes = fc.array(
       fc.record({ afterMs: fc.nat(12), tokens: fc.integer({ min: 1, max: 40 }), portion: fc.boolean() }),
       {
@@ -142,7 +142,7 @@ describe('the record of a key', () => {
       },
     )
     const rate = { limit: 1000, windowMs: 1000 }
-    fc.assert(
+    await fc.assert(
       fc.property(writes, all => {
         const exact: Spent[] = []
         let [spent, at] = [[] as Spent[], 0]

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeRecord, recordOf } from '../../../lib/model/codec/record.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { isAtMost, ZERO, zxid } from '../../../lib/model/zxid.js'
@@ -34,7 +34,7 @@ describe('the log in memory', () => {
     for (const at of [200, 500, 800]) expect(read[at]!.txn).to.deep.equal(written[at]!.txn)
   })
 
-  it('has the records that an array has, after appends, truncations and purges across segments', () => {
+  it('has the records that an array has, after appends, truncations and purges across segments', async () => {
     const property = fc.property(steps, all => {
       const log = new MemoryLog(ZERO)
       let model: Proposal[] = []
@@ -62,6 +62,6 @@ describe('the log in memory', () => {
       expect(expected.equals(Buffer.concat([...log.after(base)].map(({ record }) => record)))).to.equal(true)
       expect(log.size).to.deep.equal({ bytes: expected.length, entries: model.length })
     })
-    fc.assert(property, { numRuns: 40 })
+    await fc.assert(property, { numRuns: 40 })
   })
 })

@@ -78,7 +78,7 @@ class Author {
   write(asks: number): Step[] {
     const steps: Step[] = [this.#alone(0, this.#persistent('/a')), this.#alone(1, this.#persistent('/b'))]
     if (this.#mood === 'quotas') steps.push(...this.#quotas())
-    for (let asked = 0; asked < asks; ) {
+    for (let asked = 0; asked < asks;) {
       const step = this.#step()
       steps.push(step)
       asked += step.kind === 'batch' ? step.asked.length : 1

@@ -56,7 +56,7 @@ export class ProgramProcesses {
     this.signal('SIGKILL')
     // A process may fork between the listing and its signal.
     const seen = new Set<number>()
-    for (let hasKilled = true; hasKilled; ) {
+    for (let hasKilled = true; hasKilled;) {
       const found = this.#list().filter(({ pid }) => !seen.has(pid))
       for (const { pid } of found) seen.add(pid)
       hasKilled = found.filter(({ pid }) => send(pid, 'SIGKILL')).length > 0

@@ -37,7 +37,7 @@ export class LayerChanges {
     const changes = this.#inOrder()
     let next = changes.next().value
     for await (const chunk of base) {
-      for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+      for (const entry = new SnapshotChunkReader(chunk); entry.next();) {
         const path = entry.keyBytes()
         for (; next !== undefined && next.path.compare(path) < 0; next = changes.next().value) write(next)
         if (!next?.path.equals(path)) write({ path, value: entry.value() })

@@ -168,7 +168,7 @@ export class QueueWriter {
     const { zk, folders } = this.#context
     const hasKey = puts.some(({ hash }) => hash !== undefined)
     let conflicts = 0
-    for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+    for (const retry = new Retry(internalsOf(zk), signal); ;) {
       try {
         return await this.#attempt(puts, prepare, await folders.acl(signal), signal)
       } catch (error) {
@@ -207,7 +207,7 @@ export class QueueWriter {
   /** Resolves when the items fit beside those of all earlier reservations. */
   async #room(name: string, puts: Puts, items: PutSteps, signal: AbortSignal): Promise<Listing> {
     const { zk, layout } = this.#context
-    for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+    for (const retry = new Retry(internalsOf(zk), signal); ;) {
       const listing = await this.#list(signal)
       const ahead = listing.ahead.get(name)
       if (ahead === undefined) throw this.#lost()

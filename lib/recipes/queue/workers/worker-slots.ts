@@ -49,7 +49,7 @@ export class WorkerSlots {
   async #run(): Promise<void> {
     this.#count++
     const turn = this.#newTurn()
-    for (let wait = new AbortController(); this.#count <= this.#limit; ) {
+    for (let wait = new AbortController(); this.#count <= this.#limit;) {
       if (wait.signal.aborted) wait = new AbortController()
       const taken = () => void this.#waits.delete(wait)
       this.#waits.add(wait)

@@ -190,7 +190,7 @@ function expire(tokens: Tokens, now: number): void {
 }
 
 function removeNewest(tokens: Tokens, count: number): void {
-  for (let left = count; left > 0 && tokens.length > 1; ) {
+  for (let left = count; left > 0 && tokens.length > 1;) {
     const newest = tokens.pop()!
     const removed = Math.min(left, newest)
     if (removed < newest) tokens.push(newest - removed)

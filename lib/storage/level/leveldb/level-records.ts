@@ -18,7 +18,7 @@ export function* recordsIn(
   const view = viewOf(bytes)
   let parts: Uint8Array[] | undefined
   let began = 0
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const rest = BLOCK_BYTES - (at % BLOCK_BYTES)
     if (rest < HEADER_BYTES) {
       at += rest

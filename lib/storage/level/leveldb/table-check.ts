@@ -104,7 +104,7 @@ async function readTable(file: string, { bytes }: TableRecord, buffer: Buffer): 
   return withFile(file, 'r', async handle => {
     const { size } = await handle.stat()
     if (size !== bytes) throw new Malformed(`it has ${size} bytes, not ${bytes}`)
-    for (let at = 0; at < bytes; ) {
+    for (let at = 0; at < bytes;) {
       const { bytesRead } = await handle.read(buffer, at, bytes - at, at)
       if (bytesRead === 0) throw new Malformed(`it ends after ${at} bytes`)
       at += bytesRead

@@ -65,7 +65,7 @@ async function readVoterSets(log: Database, current: number): Promise<readonly V
   const [epoch, ...words] = decodeWords(bytes, VOTERS_VERSION, Math.floor((bytes.length - wordsLength(0)) / 4), what)
   if (epoch !== current) return undefined
   const voterSets: VoterSet[] = []
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const end = at + 1 + 3 * words[at]!
     const voters: Voter[] = []
     for (at++; at < end; at += 3) voters.push(voterOf(words.slice(at, at + 3), what))

@@ -102,7 +102,7 @@ export class ChunkApplier {
   constructor(record: CheckpointRecord, chunk: Uint8Array) {
     this.#record = record
     this.packed = record.packed
-    for (const reader = new SnapshotChunkReader(chunk); reader.next(); ) {
+    for (const reader = new SnapshotChunkReader(chunk); reader.next();) {
       if (reader.kind === 'node') this.#nodes.push({ path: reader.keyBytes(), value: reader.value() })
       else this.#session(reader.key() as SessionId, reader.value())
     }
@@ -116,7 +116,7 @@ export class ChunkApplier {
   async intoPacks(database: Database): Promise<this> {
     // Earlier releases wrote their journals in any order.
     let left = this.#nodes.sort((a, b) => Buffer.compare(a.path, b.path))
-    for (let sparse = 0; left.length > 0 && sparse <= SPARSE_RANGES_MAX; ) {
+    for (let sparse = 0; left.length > 0 && sparse <= SPARSE_RANGES_MAX;) {
       const range = await rangeAround(database, this.#record, left[0]!.path)
       const { next } = range
       const end = next === undefined ? -1 : left.findIndex(({ path }) => Buffer.compare(path, next) >= 0)

@@ -83,7 +83,7 @@ export function repacked(generation: number, { pack }: PackRange, changes: reado
 /** The entries of the pack, overridden by the changes. */
 function* merged(pack: Buffer | undefined, changes: readonly SingleNode[]): Generator<SingleNode, void, undefined> {
   let at = 0
-  for (const reader = pack && new SnapshotChunkReader(pack); reader?.next(); ) {
+  for (const reader = pack && new SnapshotChunkReader(pack); reader?.next();) {
     const path = reader.keyBytes()
     let order = 1
     while (order > 0 && at < changes.length) {

@@ -92,7 +92,7 @@ export class FleetServers implements Servers {
     this.#beginRead()
     if (this.#recorded === undefined) await this.#reading
     if (this.#used === undefined && hasCode(this.#storeError, 'STORE_SECRET_WRONG')) throw this.#storeError
-    for (const tried = new Set<string>(); ; ) {
+    for (const tried = new Set<string>(); ;) {
       const known = this.#addresses
       for (const address of this.#failures.keys()) if (!known.includes(address)) this.#failures.delete(address)
       const left = known.filter(address => !tried.has(address))

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { FailStop } from '../../../../lib/storage/level/leveldb/fail-stop.js'
 import {
@@ -51,7 +51,7 @@ describe('durable mark', () => {
     const counters = new Set<number>()
     for (const slot of [0, 512]) {
       await fc.assert(
-        fc.asyncProperty(fc.integer({ min: 0, max: 8 * 33 - 1 }), async bit => {
+        fc.property(fc.integer({ min: 0, max: 8 * 33 - 1 }), async bit => {
           await writeFile(file, flipped(content, slot + (bit >> 3), 1 << (bit & 7)))
           const { zxid: found } = await read()
           counters.add(found.counter)

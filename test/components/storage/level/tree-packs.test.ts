@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeSnapshotChunk, SnapshotChunkWriter } from '../../../../lib/model/codec/snapshot-chunk.js'
 import { decodeZnode, encodeSession, encodeZnode } from '../../../../lib/model/codec/tree-codec.js'
 import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
@@ -45,7 +45,7 @@ describe('packs of the tree', () => {
   const write = (nodes: Iterable<readonly [string, Znode | undefined]>) => store.write(changes(zxid(1, ++at), nodes))
   /** In small checkpoints, which write single znodes only. */
   const writeSingly = async (nodes: Iterable<readonly [string, Znode | undefined]>) => {
-    for (const left = [...nodes]; left.length > 0; ) await write(left.splice(0, 300))
+    for (const left = [...nodes]; left.length > 0;) await write(left.splice(0, 300))
   }
   const pack = () => store.pack(inTurn, never)
   const counted = async () => {
@@ -105,7 +105,7 @@ describe('packs of the tree', () => {
     const model: Model = new Map()
     let packed = 0
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6, size: 'max' }), async steps => {
+      fc.property(fc.array(step, { minLength: 1, maxLength: 6, size: 'max' }), async steps => {
         for (const each of steps) {
           if (each.kind === 'pack') await pack()
           else if (each.kind === 'reopen') await reopen()

@@ -101,7 +101,7 @@ export class ControlPlane {
   /** Keeps `objects` equal to the collection, by name, and calls back after each change. It never resolves. */
   async mirror<T extends ApiObject>(path: string, objects: Map<string, T>, changed: () => void): Promise<never> {
     // The server may end a watch at any time.
-    for (let version = ''; ; ) {
+    for (let version = ''; ;) {
       const input = await this.#request('GET', `${path}?watch=true&resourceVersion=${version}`)
       for await (const line of createInterface({ input })) {
         const { type, object }: { type: string; object: T } = JSON.parse(line)

@@ -66,7 +66,7 @@ export class Relay {
     const pass = (step: () => void, bytes?: Buffer) =>
       this.#cut.includes(direction) ? this.#held.push({ step, bytes }) : step()
     this.#sockets.add(from)
-    from.on('data', bytes => pass(() => to.write(bytes), bytes))
+    from.on('data', (bytes: Buffer) => pass(() => to.write(bytes), bytes))
     from.on('end', () => pass(() => to.end()))
     from.on('error', () => pass(() => to.destroy()))
     from.on('close', () => this.#sockets.delete(from))

@@ -1,6 +1,6 @@
 /** The partition: balance, movement, and one holder at a time. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { firstValueFrom } from 'rxjs'
 import type { Client, ZooKeeperError } from '../../../../lib/index.js'
 import { type Lease, Partition, type Shares } from '../../../../lib/recipes/index.js'
@@ -151,7 +151,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
   })
 
   simulated('has one holder for each share and comes to a balance, whatever happens to its members', async ensemble => {
-    const random = fc.sample(fc.nat(5), { seed: 3, numRuns: 12 })
+    const random = await fc.sample(fc.nat(5), { seed: 3, numRuns: 12 })
     const members = new Map<number, Member>()
     const joinAll = async (): Promise<void> => {
       for (const id of [1, 2, 3]) if (!members.has(id)) members.set(id, await join(id, 7, 50 * id))

@@ -91,7 +91,7 @@ class Search {
    */
   #withoutChange({ done, used, tree }: State): State {
     const moved = [...done]
-    for (let before = -1, taken = 0; before !== taken; ) {
+    for (let before = -1, taken = 0; before !== taken;) {
       before = taken
       // Each answered write that is taken may let calls of other sessions come next.
       const deadline = this.#deadline(moved)

@@ -128,7 +128,7 @@ export class SpanHistory {
           throw new Violation('O5', `the span of ${span.operation} ${span.path} (${span.outcome}) has: ${events}`)
         on[event]?.(span)
       })
-    const channel = tracingChannel(name) as TracingChannel<unknown, S>
+    const channel = tracingChannel(name) as TracingChannel<S>
     const subscribers = Object.fromEntries(EVENTS.map(event => [event, hear(event)])) as never
     channel.subscribe(subscribers)
     return () => channel.unsubscribe(subscribers)

@@ -99,7 +99,7 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
     async work(life) {
       const topic = new Topic(life.zk.withCodec(text), PATH, { backlog })
       const publisher = numbers.push(0) - 1
-      for (let number = 0; life.goesOn; ) {
+      for (let number = 0; life.goesOn;) {
         const progress = (random.withProbability(0.8) ? left.get(life.name) : undefined) ?? { passed: 0 }
         left.delete(life.name)
         const subscription = topic.messages$({ since: progress.token }).subscribe({

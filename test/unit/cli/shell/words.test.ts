@@ -1,15 +1,15 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { wordsOf } from '../../../../lib/cli/shell/words.js'
 
 describe('the shell', () => {
-  it('takes every JSON object and array for one word', () => {
+  it('takes every JSON object and array for one word', async () => {
     const nested = fc.jsonValue().filter(value => typeof value === 'object' && value !== null)
     const property = fc.property(nested, fc.constantFrom(0, 1), (value, indent) => {
       const json = JSON.stringify(value, null, indent).replaceAll('\n', ' ')
       expect(wordsOf(`set /a ${json} -v 1`)).to.deep.equal(['set', '/a', json, '-v', '1'])
     })
-    fc.assert(property, { seed: 1 })
+    await fc.assert(property, { seed: 1 })
   })
 
   it('takes a comment without a space after a read', () => {

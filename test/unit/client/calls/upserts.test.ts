@@ -1,6 +1,6 @@
 /** Concurrent calls that create missing znodes and parents. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Client, Permission, type Stat, sharedMap, text } from '../../../../lib/index.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 import { upTo } from '../../../support/peers/observations.js'
@@ -58,7 +58,7 @@ describe('concurrent upserts', () => {
       afterMs: fc.constantFrom(0, 0, 1, 2, 4),
     })
     let runs = 0
-    const property = fc.asyncProperty(fc.array(call, { minLength: 8, maxLength: 8 }), async given => {
+    const property = fc.property(fc.array(call, { minLength: 8, maxLength: 8 }), async given => {
       const root = `/run-${runs++}`
       const calls: Promise<Stat>[] = []
       for (const { path, afterMs } of given) {

@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the content of .env files
 import { parseEnv as parseAsNode } from 'node:util'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseEnv } from '../../../../lib/client/folder/env-file.js'
 import { type FileFormat, formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.js'
 import { NOT_UTF8 } from '../../../support/saved-text.js'
@@ -217,7 +217,7 @@ describe('a configuration file', () => {
     expect(await read('day = 2026-01-02\nat = 2026-01-02T03:04:05Z', 'toml')).to.deep.equal(value)
   })
 
-  it('in .env is read as Node.js reads it', () => {
+  it('in .env is read as Node.js reads it', async () => {
     const value = fc.constantFrom(
       'x',
       ' x y ',
@@ -238,7 +238,7 @@ describe('a configuration file', () => {
     const lines = fc.uniqueArray(fc.oneof(line, fc.constantFrom('', '# note')), {
       selector: each => each.split('=')[0],
     })
-    fc.assert(
+    await fc.assert(
       fc.property(lines, lines => {
         const text = lines.join('\n')
         // From version 22 on, Node.js takes `export` for a part of the name if the value is empty.

@@ -1,6 +1,6 @@
 /** What goes into a file comes out of it, or is refused with its cause: from a value to a file, and from a file on. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FileFault } from '../../../../lib/client/folder/file-fault.js'
 import { type FileFormat, fileText, jsonOf } from '../../../../lib/client/folder/file-formats.js'
 
@@ -46,14 +46,14 @@ for (const format of ['json', 'yaml', 'toml', 'env'] as const) {
   describe(`a round trip in ${format}`, () => {
     it('keeps a value with the order of its names, or says what the format lacks (F5)', () =>
       fc.assert(
-        fc.asyncProperty(values[format], value => expectRoundTrip(JSON.stringify(value))),
+        fc.property(values[format], value => expectRoundTrip(JSON.stringify(value))),
         runs,
       ))
 
     it('keeps the value of a file with typos, or names the line', () => {
       const typo = fc.tuple(fc.nat(samples[format].length), fc.nat(2), fc.constantFrom(...signs, ...words))
       return fc.assert(
-        fc.asyncProperty(fc.array(typo, { maxLength: 2 }), async typos => {
+        fc.property(fc.array(typo, { maxLength: 2 }), async typos => {
           let file = samples[format]
           for (const [at, lost, added] of typos) file = file.slice(0, at) + added + file.slice(at + lost)
           const json = await jsonOf(Buffer.from(file), format).catch((error: Error) => error)

@@ -3,7 +3,7 @@
  * messages.
  */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseJson, parseJsonFile } from '../../../../lib/client/folder/strict-json.js'
 
 const outcome = (parse: () => unknown): unknown => {
@@ -15,8 +15,8 @@ const outcome = (parse: () => unknown): unknown => {
 }
 
 describe('the JSON of configuration files', () => {
-  it('is read as JSON.parse reads it', () => {
-    fc.assert(
+  it('is read as JSON.parse reads it', async () => {
+    await fc.assert(
       fc.property(
         fc.json(),
         fc.nat(),
@@ -53,9 +53,9 @@ describe('the JSON of configuration files', () => {
     })
   }
 
-  it('may have comments and trailing commas in a file', () => {
+  it('may have comments and trailing commas in a file', async () => {
     const gap = fc.constantFrom('', ' ', '/**/', '/* "a", ] // */', '// "b" /*\n', '//\r')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), gap, gap, (value, before, after) => {
         const lines = JSON.stringify(value, undefined, 1).split('\n')
         const comma = (index: number): string => (/^ *[\]}]/.test(lines[index + 1] ?? '') ? ',' : '')

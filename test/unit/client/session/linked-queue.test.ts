@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Linked, LinkedQueue } from '../../../../lib/client/session/linked-queue.js'
 
 interface Item extends Linked<Item> {
@@ -7,9 +7,9 @@ interface Item extends Linked<Item> {
 }
 
 describe('a linked queue', () => {
-  it('has the order of an array, while items move between two queues and leave from any position', () => {
+  it('has the order of an array, while items move between two queues and leave from any position', async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('push', 'remove'), fc.nat(1), fc.nat(5)), { size: 'medium' })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps => {
         const unlinked = { queue: undefined, previous: undefined, next: undefined }
         const items = Array.from({ length: 6 }, (_, id): Item => ({ id, ...unlinked }))

@@ -1,18 +1,18 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Abandon, PendingCalls } from '../../../../lib/client/session/pending-calls.js'
 import type { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { DONE } from '../../../../lib/model/messages/response.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 
 describe('pending calls', () => {
-  it('C2: sends in order, settles each call exactly once, and forgets everything in the end', () => {
+  it('C2: sends in order, settles each call exactly once, and forgets everything in the end', async () => {
     const actions = fc.array(fc.constantFrom('add', 'send', 'answer', 'fail', 'abandon', 'lost'), {
       minLength: 5,
       maxLength: 60,
       size: 'max',
     })
-    fc.assert(
+    await fc.assert(
       fc.property(actions, fc.nat(), (steps, salt) => {
         const pending = new PendingCalls({ calls: 1000, bytes: 1000, inFlight: 3 })
         const settled: string[][] = []

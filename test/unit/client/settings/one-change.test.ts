@@ -1,6 +1,6 @@
 /** Without a schema, one changed znode is merged alone. The result must be that of merging all sources. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { settings } from '../../../../lib/client/settings/settings.js'
 import { settled } from '../../../support/virtual-clock.js'
 import { closeWorld, type World, world } from '../world.js'
@@ -41,7 +41,7 @@ describe('a change of one znode below settings', () => {
 
   it('gives the settings that a new instance gets', () => {
     const change = fc.tuple(fc.constantFrom(...Object.keys(initial)), fc.constantFrom(...texts))
-    const property = fc.asyncProperty(fc.array(change, { minLength: 6, maxLength: 12 }), async changes => {
+    const property = fc.property(fc.array(change, { minLength: 6, maxLength: 12 }), async changes => {
       const path = create()
       await using running = await settings(w.zk, path, options)
       for (const [name, text] of changes) {

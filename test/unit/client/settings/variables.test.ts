@@ -1,7 +1,7 @@
 /** The names and values of environment variables, and texts of the tree, which mean the same. */
 import { type } from 'arktype'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { z } from 'zod'
 import { settings } from '../../../../lib/client/settings/settings.js'
@@ -51,7 +51,7 @@ describe('a variable', () => {
     )
     const textOf = (value: unknown): string => (typeof value === 'object' ? JSON.stringify(value) : String(value))
     await fc.assert(
-      fc.asyncProperty(name, name, value, async (outer, inner, [before, after]) => {
+      fc.property(name, name, value, async (outer, inner, [before, after]) => {
         const variables = { APP_BASE_URL__BASE_URL: textOf(after) }
         const found = await read({ defaults: { [outer]: { [inner]: before } } }, variables)
         const set = (found as Record<string, Record<string, unknown>>)[outer]![inner]

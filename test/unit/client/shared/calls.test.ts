@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as z from 'zod'
 import { keyOfName, nameOfKey } from '../../../../lib/client/shared/key-names.js'
 import { sharedMap, sharedValue, text } from '../../../../lib/index.js'
@@ -293,7 +293,7 @@ describe('a shared map', () => {
       const name = nameOfKey(key)
       return validatePath(`/m/${name}`) === undefined && !name.includes('/') && keyOfName(name) === key
     })
-    fc.assert(property, { numRuns: 2000 })
+    await fc.assert(property, { numRuns: 2000 })
     const map = await open()
     const longest = '\uffff'.repeat(1024)
     const results = [longest, `${longest}x`, 7 as never].map(key => resultOf(map.update(key, () => 1)))

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ResumeTokens } from '../../../../lib/client/streams/resume-token.js'
 
 describe('resume tokens', () => {
@@ -19,9 +19,9 @@ describe('resume tokens', () => {
     }
   })
 
-  it('write their numbers as toString does', () => {
+  it('write their numbers as toString does', async () => {
     const word = fc.oneof(fc.nat(300), fc.nat(0xffffffff))
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, fc.oneof(fc.nat(2000), fc.maxSafeNat()), (epoch, counter, time) => {
         const token = new ResumeTokens('/', true).make({ zxid: { epoch, counter }, time })
         expect(token.split('-').slice(1, 4)).to.deep.equal([

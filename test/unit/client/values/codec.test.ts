@@ -1,21 +1,21 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeValue, encodeValue, json, makeCodec, raw, text } from '../../../../lib/client/values/codec.js'
 import { cbor } from '../../../../lib/peer.js'
 
 describe('codec', () => {
-  it('gives back what was encoded', () => {
-    fc.assert(
+  it('gives back what was encoded', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), bytes => {
         expect(raw.decode(raw.encode(bytes))).to.deep.equal(bytes)
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), value => {
         expect(text.decode(text.encode(value))).to.equal(value)
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), value => {
         expect(json.decode(json.encode(value))).to.deep.equal(JSON.parse(JSON.stringify(value)))
       }),

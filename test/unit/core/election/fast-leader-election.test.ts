@@ -46,7 +46,7 @@ describe('fast leader election', () => {
     const votes = [vote(1, 1, 5), vote(2, 1, 7), vote(3, 1, 6)]
     const peers = votes.map((own, index) => election(index + 1, own))
     const decisions: (Decision | undefined)[] = peers.map(({ elect }) => elect.start(0))
-    for (let sent = true; sent; ) {
+    for (let sent = true; sent;) {
       sent = false
       for (const [from, { said }] of peers.entries()) {
         for (const [to, heard] of said.splice(0)) {

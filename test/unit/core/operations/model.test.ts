@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
 import { Replica } from '../../../../lib/core/replica.js'
 import type { Response } from '../../../../lib/model/messages/response.js'
@@ -68,8 +68,8 @@ function runAll(made: Bench, all: readonly RandomWrite[]): void {
 }
 
 describe('prepare and apply', () => {
-  it('C10, C12, S4: do what a simple tree does, request by request', () => {
-    fc.assert(
+  it('C10, C12, S4: do what a simple tree does, request by request', async () => {
+    await fc.assert(
       fc.property(runs, all => {
         const made = bench()
         const reference = new ReferenceTree()
@@ -90,8 +90,8 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('pipelined: many prepared before the first is applied give the same txns', () => {
-    fc.assert(
+  it('pipelined: many prepared before the first is applied give the same txns', async () => {
+    await fc.assert(
       fc.property(runs, fc.array(fc.constantFrom(0, 0, 0, 1, 1, 3), { maxLength: 60, size: 'max' }), (all, commits) => {
         const sequential = bench()
         runAll(sequential, all)
@@ -109,8 +109,8 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z26: a second replica that applies the same txns is equal, and so is its digest', () => {
-    fc.assert(
+  it('Z26: a second replica that applies the same txns is equal, and so is its digest', async () => {
+    await fc.assert(
       fc.property(runs, all => {
         const made = bench()
         runAll(made, all)
@@ -122,8 +122,8 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z26: the incremental digest equals a recomputed one', () => {
-    fc.assert(
+  it('Z26: the incremental digest equals a recomputed one', async () => {
+    await fc.assert(
       fc.property(runs, all => {
         const made = bench()
         runAll(made, all)
@@ -132,8 +132,8 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z27, S5: an image and the log behind it give the same state', () => {
-    fc.assert(
+  it('Z27, S5: an image and the log behind it give the same state', async () => {
+    await fc.assert(
       fc.property(runs, fc.nat(60), (all, cut) => {
         const made = bench()
         runAll(made, all.slice(0, cut))
@@ -152,8 +152,8 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z27: incremental checkpoints add up to the image', () => {
-    fc.assert(
+  it('Z27: incremental checkpoints add up to the image', async () => {
+    await fc.assert(
       fc.property(runs, fc.array(fc.nat(60), { maxLength: 4 }), (all, cuts) => {
         const made = bench()
         const nodes = new Map()

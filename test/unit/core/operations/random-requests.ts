@@ -1,5 +1,5 @@
 /** Random writes to a few paths, so that they interact. Most are valid, and many conflict. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { CreateRequest, MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
 import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { committedBy, majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { compareZxid, type Zxid, zxid } from '../../../../lib/model/zxid.js'
@@ -57,8 +57,8 @@ describe('majority', () => {
     expect(quorum.isQuorum(peers(1, 1, 3))).to.equal(true)
   })
 
-  it('lets any two quorums share a voter', () => {
-    fc.assert(
+  it('lets any two quorums share a voter', async () => {
+    await fc.assert(
       fc.property(peerList, peerList, peerList, (voters, a, b) => {
         const quorum = majority(voters)
         if (quorum.isQuorum(a) && quorum.isQuorum(b)) {
@@ -92,9 +92,9 @@ describe('committedBy', () => {
     expect(committedBy(majority(peers(1, 2, 3)), acked)).to.equal(undefined)
   })
 
-  it('is the middle of the sorted acks for every majority', () => {
+  it('is the middle of the sorted acks for every majority', async () => {
     const ack = fc.option(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 0, max: 5 })), { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(ack, { minLength: 1, maxLength: 7 }), values => {
         const voters = values.map((_, i) => (i + 1) as PeerId)
         const acked = new Map<PeerId, Zxid>()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { committedBy, quorumOf, type WeightedVoter, weighted } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
@@ -35,8 +35,8 @@ function member(id: number, more: Partial<Member> = {}): Member {
 const config = (...members: Member[]): EnsembleConfig => ({ version: ZERO, members })
 
 describe('weighted voters', () => {
-  it('are a quorum as the definition says, however the ids come', () => {
-    fc.assert(
+  it('are a quorum as the definition says, however the ids come', async () => {
+    await fc.assert(
       fc.property(systems, someIds, (voters, ids) => {
         const quorum = weighted(voters)
         const expected = isQuorum(voters, ids)
@@ -48,8 +48,8 @@ describe('weighted voters', () => {
     )
   })
 
-  it('E5: any two quorums share a voter, and what one has committed the other knows', () => {
-    fc.assert(
+  it('E5: any two quorums share a voter, and what one has committed the other knows', async () => {
+    await fc.assert(
       fc.property(systems, someIds, someIds, (voters, a, b) => {
         const quorum = weighted(voters)
         if (!quorum.isQuorum(a) || !quorum.isQuorum(b)) return
@@ -61,8 +61,8 @@ describe('weighted voters', () => {
     )
   })
 
-  it('all of them are a quorum, and the empty set is not', () => {
-    fc.assert(
+  it('all of them are a quorum, and the empty set is not', async () => {
+    await fc.assert(
       fc.property(systems, voters => {
         expect(weighted(voters).isQuorum(voters.map(({ id }) => id))).to.equal(voters.length > 0)
         expect(weighted(voters).isQuorum([])).to.equal(false)

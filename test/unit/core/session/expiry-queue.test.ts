@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ExpiryQueue } from '../../../../lib/core/session/expiry-queue.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 
@@ -73,9 +73,9 @@ describe('expiry queue', () => {
     timeout: fc.integer({ min: 1, max: 9000 }),
     pass: fc.integer({ min: 0, max: 3000 }),
   })
-  it('S2, S3: never reports a session early, and always within one tick of its timeout', () => {
+  it('S2, S3: never reports a session early, and always within one tick of its timeout', async () => {
     let expiries = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), fc.integer({ min: 1, max: 6000 }), (steps, tick) => {
         const queue = new ExpiryQueue(tick)
         const silent = new Map<SessionId, { since: number; timeout: number }>()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SessionIds } from '../../../../lib/core/session/session-ids.js'
 import { isSessionId, MAX_PEER_ID, type PeerId } from '../../../../lib/model/ids.js'
 
@@ -17,14 +17,14 @@ describe('session ids', () => {
     expect(BigInt(`0x${ids.next(free)}`)).to.equal(BigInt(`0x${first}`) + 1n)
   })
 
-  it('S1: never collide with those of another peer or an earlier run, while the clock goes forward', () => {
+  it('S1: never collide with those of another peer or an earlier run, while the clock goes forward', async () => {
     const life = fc.record({
       peer: fc.integer({ min: 1, max: MAX_PEER_ID }),
       after: fc.integer({ min: 256, max: 100_000 }),
       random: fc.nat(0xffffffff),
       made: fc.integer({ min: 1, max: 40 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(life, { maxLength: 20, size: 'max' }), lives => {
         const all = new Set<string>()
         let made = 0

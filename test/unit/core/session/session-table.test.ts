@@ -1,6 +1,6 @@
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SessionTable, sessionChecksum } from '../../../../lib/core/session/session-table.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { addToDigest, EMPTY_DIGEST, formatDigest } from '../../../../lib/model/tree/digest.js'
@@ -39,9 +39,9 @@ describe('session table', () => {
     expect([...table.captureDirty().keys()]).to.deep.equal([id(4)])
   })
 
-  it('S5: rebuilds the same table and digest from an image and the captures behind it', () => {
+  it('S5: rebuilds the same table and digest from an image and the captures behind it', async () => {
     const step = fc.tuple(fc.constantFrom('add', 'remove', 'capture'), fc.nat(6), fc.integer({ min: 1, max: 9 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
         const table = new SessionTable()
         const disk = new Map<SessionId, SessionRecord>()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LocalLeases } from '../../../../lib/core/session/local-leases.js'
 import { Touches } from '../../../../lib/core/session/touches.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
@@ -99,7 +99,7 @@ describe('local leases', () => {
     expect(leases.lost(10_000)).to.deep.equal([id(2), id(1)])
   })
 
-  it('agree with a simple model of the confirmations', () => {
+  it('agree with a simple model of the confirmations', async () => {
     const step = fc.record({
       what: fc.constantFrom('hold', 'release', 'sent', 'sent', 'confirmed', 'confirmed', 'unlinked', 'lost'),
       n: fc.nat(3),
@@ -107,7 +107,7 @@ describe('local leases', () => {
       pass: fc.nat(900),
       skip: fc.nat(2),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), steps => {
         const leases = new LocalLeases()
         const from = new Map<SessionId, { at: number; timeout: number }>()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Children } from '../../../../lib/core/table/children.js'
 import { NO_ROW } from '../../../../lib/core/table/column.js'
 import { ZnodeTable } from '../../../../lib/core/table/znode-table.js'
@@ -23,7 +23,7 @@ function znode(n: number): StoredZnode {
 }
 
 describe('znode table', () => {
-  it('Z26: has what a Map has, with the children of each znode, whenever it packs', () => {
+  it('Z26: has what a Map has, with the children of each znode, whenever it packs', async () => {
     const path = fc.tuple(fc.constantFrom('', '/a', '/é€', `/${'long'.repeat(400)}`), fc.nat(20))
     const step = fc.tuple(fc.constantFrom('put', 'put', 'remove', 'pack', 'list'), path, fc.nat(2000))
     const run = (steps: [string, [string, number], number][]) => {
@@ -49,7 +49,7 @@ describe('znode table', () => {
       table.packAll()
       for (const [path, expected] of model) expect(table.get(path)).to.deep.equal(expected)
     }
-    fc.assert(fc.property(fc.array(step, { maxLength: 600, size: 'max' }), run), { numRuns: 40 })
+    await fc.assert(fc.property(fc.array(step, { maxLength: 600, size: 'max' }), run), { numRuns: 40 })
   })
 
   it('keeps changes to more znodes than it holds as objects', () => {

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
 import { DigestSum } from '../../../../lib/core/tree/digest.js'
 import { CRC_START, crcBytes, crcInt32, crcText, crcValue } from '../../../../lib/model/crc32.js'
@@ -40,8 +40,8 @@ function create(tree: DataTree, path: string, at: Zxid, data: Uint8Array | null 
 }
 
 describe('tree digest', () => {
-  it('its CRC-32 is the common one', () => {
-    fc.assert(
+  it('its CRC-32 is the common one', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 50 }), fc.integer(), fc.string(), (bytes, word, text) => {
         const encoded = Buffer.alloc(4)
         encoded.writeInt32BE(word)
@@ -154,8 +154,8 @@ describe('tree digest', () => {
     expect(one.aclDigest).not.to.deep.equal(other.aclDigest)
   })
 
-  it('sums with carry in both directions', () => {
-    fc.assert(
+  it('sums with carry in both directions', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.boolean(), fc.nat(0xffffffff))), parts => {
         const sum = new DigestSum()
         let expected = EMPTY_DIGEST

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
 import { Replica } from '../../../../lib/core/replica.js'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
@@ -136,9 +136,9 @@ describe('quotas', () => {
       return { request, session: SESSION }
     })
 
-  it('Z26, Z27: replicas have the same statistics, by a checkpoint and the log behind it, and by every txn', () => {
+  it('Z26, Z27: replicas have the same statistics, by a checkpoint and the log behind it, and by every txn', async () => {
     const runs = fc.array(fc.oneof({ weight: 3, arbitrary: writes }, quotaWrites), { maxLength: 60, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(runs, fc.nat(60), (all, cut) => {
         const bench = Bench.withSession()
         for (const { request, session } of all.slice(0, cut)) bench.run(request, { session })
@@ -161,8 +161,8 @@ describe('quotas', () => {
     )
   })
 
-  it('agree with a count of the subtree, however it changed', () => {
-    fc.assert(
+  it('agree with a count of the subtree, however it changed', async () => {
+    await fc.assert(
       fc.property(fc.array(writes, { maxLength: 60, size: 'max' }), all => {
         const bench = prepared('count=-1,bytes=-1')
         for (const { request, session } of all) bench.run(request, { session })

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.js'
 import type { ClientId } from '../../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../../lib/model/invariant.js'
@@ -256,8 +256,8 @@ describe('watch registry against the plain rules', () => {
   )
   const all = ['/', '/a', '/b', '/a/x', '/a/y', '/ab', '/a/x/1', '/a/x/1/2']
 
-  it('W3, W5, W6, W7, W8, W9: sends the same events to the same clients in the same order, and keeps the same registrations', () => {
-    fc.assert(
+  it('W3, W5, W6, W7, W8, W9: sends the same events to the same clients in the same order, and keeps the same registrations', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
         const { registry, reported } = listening()
         const reference = new ReferenceWatches()

@@ -97,7 +97,7 @@ class Script {
   }
 
   settle(): void {
-    for (let moved = true; moved; ) {
+    for (let moved = true; moved;) {
       moved = false
       for (const [id, voter] of this.voters) {
         voter.role?.tick(this.#now)

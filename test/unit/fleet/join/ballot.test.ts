@@ -1,6 +1,6 @@
 /** The choice of the initial voters (J1). */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters } from '../../../../lib/fleet/join/initial-voters.js'
 import { JoinState } from '../../../../lib/fleet/join/join-state.js'
 import type { SendRequest } from '../../../../lib/host/contracts/join-messages.js'
@@ -26,7 +26,7 @@ describe('a ballot on the initial voters', function () {
   this.timeout(60_000)
 
   it('J1: chooses one proposal among quorums that overlap in one peer, in any order of the messages', async () => {
-    const property = fc.asyncProperty(fc.scheduler(), async scheduler => {
+    const property = fc.property(fc.scheduler(), async scheduler => {
       const answer = acceptors()
       const sendRequest: SendRequest = (...body) => scheduler.schedule(Promise.resolve()).then(() => answer(...body))
       const ballots = peers.map((own, index) => {

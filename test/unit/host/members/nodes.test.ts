@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decide } from '../../../../lib/host/members/decide.js'
 import { isThirdWanted, TwoNodes } from '../../../../lib/host/members/two-nodes.js'
 import type { Situation } from '../../../../lib/host/members/voter-safety.js'
@@ -89,21 +89,21 @@ describe('P17: autopilot, on several nodes', () => {
       .map(([nodes, fields]) => fleetOf(sketches(nodes, fields)))
   const service = fc.constantFrom(undefined, 'x', 'y', 'z')
 
-  it('leaves no node with a majority, whatever the services are', () => {
+  it('leaves no node with a majority, whatever the services are', async () => {
     const check = (situation: Situation) => {
       const nodes = votersIn(settle(situation)).map(({ node }) => node)
       const { size } = new Set(situation.list.members.map(({ node }) => node))
       if (size > 1) expect([nodes.length, new Set(nodes).size]).to.eql([Math.min(size, 3), Math.min(size, 3)])
     }
-    fc.assert(fc.property(fleets(fc.record({ service })), check), { numRuns: 500 })
+    await fc.assert(fc.property(fleets(fc.record({ service })), check), { numRuns: 500 })
   })
 
-  it('comes to rest with any zones, services, stays and unknown nodes', () => {
+  it('comes to rest with any zones, services, stays and unknown nodes', async () => {
     const stay = fc.constantFrom(undefined, 'permanent', 'temporary')
     const fields = fc.record({ service, zone: service, stay })
     const unknown = fields.map(each => ({ ...each, node: undefined }))
     const check = (situation: Situation) => void settle(situation)
-    fc.assert(fc.property(fleets(fc.oneof(fields, fields, fields, unknown)), check), { numRuns: 1000 })
+    await fc.assert(fc.property(fleets(fc.oneof(fields, fields, fields, unknown)), check), { numRuns: 1000 })
   })
 })
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { quorumOf } from '../../../../lib/core/quorum/quorum.js'
 import { decide, type Step } from '../../../../lib/host/members/decide.js'
 import type { Situation } from '../../../../lib/host/members/voter-safety.js'

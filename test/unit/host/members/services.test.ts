@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CRASH_LOOP_MS, CrashLoops } from '../../../../lib/host/members/crash-loops.js'
 import { decide } from '../../../../lib/host/members/decide.js'
 import type { Situation } from '../../../../lib/host/members/voter-safety.js'
@@ -50,7 +50,7 @@ describe('P16: autopilot, with several services', () => {
     expect(decision(votes('a', { leaving: true }), waits('b')).step?.reason).to.include('promotes member 2')
   })
 
-  it('comes to rest with any zones, services and stays', function () {
+  it('comes to rest with any zones, services and stays', async function () {
     this.timeout(60_000)
     const name = fc.constantFrom('a', 'b', 'c', undefined)
     const member = fc.record({ zone: name, service: name, stay: fc.constantFrom('permanent', 'temporary') })
@@ -63,7 +63,7 @@ describe('P16: autopilot, with several services', () => {
       }
       return false
     }
-    fc.assert(fc.property(fc.array(member, { minLength: 4, maxLength: 9 }), comesToRest), { numRuns: 500 })
+    await fc.assert(fc.property(fc.array(member, { minLength: 4, maxLength: 9 }), comesToRest), { numRuns: 500 })
   })
 })
 

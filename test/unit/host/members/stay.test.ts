@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decide, votersAfterStop } from '../../../../lib/host/members/decide.js'
 import type { Situation } from '../../../../lib/host/members/voter-safety.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
@@ -107,7 +107,7 @@ describe('autopilot, with permanent and temporary members', () => {
     expect(says(of(inZone('a', P), inZone('a', P), inZone('b', T), inZone('a', p), inZone('c', t)))).to.equal('waits: ')
   })
 
-  it('always comes to rest, and never takes the quorum from permanent members that stay', () => {
+  it('always comes to rest, and never takes the quorum from permanent members that stay', async () => {
     const member = fc.record({
       state: fc.constantFrom<State>('up', 'up', 'up', 'up', 'arrived', 'down', 'gone'),
       zone: fc.constantFrom('a', 'b', 'c'),
@@ -131,7 +131,7 @@ describe('autopilot, with permanent and temporary members', () => {
         situation = next
       }
     })
-    fc.assert(property, { numRuns: 500, seed: 1 })
+    await fc.assert(property, { numRuns: 500, seed: 1 })
   })
 })
 

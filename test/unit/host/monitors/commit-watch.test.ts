@@ -217,7 +217,7 @@ describe('commit watch', () => {
     const sampler = systemPoolSampler()
     await new Promise<void>(resolve => sampler.ask(resolve))
     const before = sampler.loopBusyMs()
-    for (const end = performance.now() + 20; performance.now() < end; );
+    for (const end = performance.now() + 20; performance.now() < end;);
     expect(sampler.loopBusyMs() - before).to.be.at.least(19)
   })
 

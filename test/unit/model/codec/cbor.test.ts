@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeCborValue, encodeCborValue } from '../../../../lib/model/codec/cbor.js'
 import { readableCbor, scanCbor } from '../../../../lib/model/codec/cbor-scan.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
@@ -34,8 +34,8 @@ const plain = fc.letrec<{ value: unknown }>(tie => ({
 })).value
 
 describe('cbor value codec', () => {
-  it('R5: round-trips plain values', () => {
-    fc.assert(
+  it('R5: round-trips plain values', async () => {
+    await fc.assert(
       fc.property(plain, value => {
         let bytes: Uint8Array
         try {
@@ -170,8 +170,8 @@ describe('cbor value codec', () => {
       refuses(() => scanCbor(Buffer.from(digits, 'hex')))
     })
 
-  it('R5: reads a value in any mix of definite and indefinite lengths', () => {
-    fc.assert(
+  it('R5: reads a value in any mix of definite and indefinite lengths', async () => {
+    await fc.assert(
       fc.property(foreignCbor, ({ bytes, value }) => void assert.deepEqual(decodeCborValue(bytes), value)),
       { numRuns: 500 },
     )
@@ -309,8 +309,8 @@ describe('cbor value codec', () => {
     expect(process.cpuUsage(started).user / 1000).to.be.below(200)
   })
 
-  it('R5: answers every other input with a value or CODEC_ERROR', () => {
-    fc.assert(
+  it('R5: answers every other input with a value or CODEC_ERROR', async () => {
+    await fc.assert(
       fc.property(plain, fc.nat(), fc.nat(255), (value, place, byte) => {
         let bytes: Uint8Array
         try {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 } from '../../../../lib/model/codec/checksum.js'
 
 /** The definition of the checksum, computed bit by bit. */
@@ -18,8 +18,8 @@ describe('crc32', () => {
     expect(crc32(new Uint8Array(0))).to.equal(0)
   })
 
-  it('is the same by table and by native code, of any part', () => {
-    fc.assert(
+  it('is the same by table and by native code, of any part', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(600), fc.nat(600), (bytes, a, b) => {
         const [start, end] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)]
         expect(crc32(bytes, start, end)).to.equal(reference(bytes.subarray(start, end)))
@@ -27,8 +27,8 @@ describe('crc32', () => {
     )
   })
 
-  it('continues from a seed', () => {
-    fc.assert(
+  it('continues from a seed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(600), (bytes, cut) => {
         const middle = Math.min(cut, bytes.length)
         expect(crc32(bytes, middle, bytes.length, crc32(bytes, 0, middle))).to.equal(crc32(bytes))

@@ -1,5 +1,5 @@
 /** Random CBOR as other encoders write it: indefinite lengths, strings in chunks, and maps with any keys and no tag. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 interface Encoded {
   readonly bytes: Buffer

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeMessage, encodeMessage } from '../../../../lib/model/codec/message-codec.js'
 import { recordOf } from '../../../../lib/model/codec/record.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
@@ -29,8 +29,8 @@ const refuses = (frame: Iterable<number>, why?: string) => {
 
 describe('message codec', () => {
   for (const [kind, arbitrary] of Object.entries(peerMessages)) {
-    it(`R5: round-trips every ${kind} message`, () => {
-      fc.assert(
+    it(`R5: round-trips every ${kind} message`, async () => {
+      await fc.assert(
         fc.property(arbitrary as fc.Arbitrary<PeerMessage>, message => {
           const frame = frameOf(message)
           const decoded = decodeMessage(frame)
@@ -42,8 +42,8 @@ describe('message codec', () => {
     })
   }
 
-  it('keeps nothing of a frame that is reused, whatever kind of array it is', () => {
-    fc.assert(
+  it('keeps nothing of a frame that is reused, whatever kind of array it is', async () => {
+    await fc.assert(
       fc.property(peerMessage, fc.boolean(), (message, asBuffer) => {
         const inside = frameOf(message)
         const whole = Buffer.alloc(inside.length + 20, 0xaa)
@@ -58,8 +58,8 @@ describe('message codec', () => {
     )
   })
 
-  it('sends the record of a proposal as it is, in a part of its own', () => {
-    fc.assert(
+  it('sends the record of a proposal as it is, in a part of its own', async () => {
+    await fc.assert(
       fc.property(proposal, entry => {
         const parts = encodeMessage({ kind: 'proposal', proposal: entry })
         expect(parts).to.have.length(2)
@@ -69,8 +69,8 @@ describe('message codec', () => {
     )
   })
 
-  it('gives a received proposal its record, byte for byte', () => {
-    fc.assert(
+  it('gives a received proposal its record, byte for byte', async () => {
+    await fc.assert(
       fc.property(proposal, entry => {
         const sent = recordOf(entry)
         const received = decodeMessage(frameOf({ kind: 'inform', proposal: entry }))
@@ -79,8 +79,8 @@ describe('message codec', () => {
     )
   })
 
-  it('sends a snapshot chunk without copying it', () => {
-    fc.assert(
+  it('sends a snapshot chunk without copying it', async () => {
+    await fc.assert(
       fc.property(bytes, chunk => {
         expect(encodeMessage({ kind: 'snapshotChunk', bytes: chunk })[1]).to.equal(chunk)
       }),
@@ -94,8 +94,8 @@ describe('message codec', () => {
     expect(first).to.deep.equal(kept)
   })
 
-  it('refuses every truncated frame, and every trailing byte', () => {
-    fc.assert(
+  it('refuses every truncated frame, and every trailing byte', async () => {
+    await fc.assert(
       fc.property(peerMessage, message => {
         const frame = frameOf(message)
         const step = Math.ceil(frame.length / 200)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 } from '../../../../lib/model/codec/checksum.js'
 import {
   decodeSnapshotChunk,
@@ -24,8 +24,8 @@ const entry: fc.Arbitrary<SnapshotEntry> = fc.record({
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'DATA_CORRUPT')
 
 describe('snapshot chunk', () => {
-  it('R5: round-trips its entries in order, over as many chunks as they need', () => {
-    fc.assert(
+  it('R5: round-trips its entries in order, over as many chunks as they need', async () => {
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 60 }), entries => {
         const chunks = chunksOf(entries)
         expect(entriesOf(chunks)).to.deep.equal(entries)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32 } from '../../../../lib/model/codec/checksum.js'
 import {
   decodeSession,
@@ -37,9 +37,9 @@ const resealed = (bytes: Uint8Array): Uint8Array => {
 }
 
 describe('tree codec', () => {
-  it('R5: round-trips every znode, with shared ACLs and without', () => {
+  it('R5: round-trips every znode, with shared ACLs and without', async () => {
     const shared = new SharedParts()
-    fc.assert(
+    await fc.assert(
       fc.property(znode, value => {
         const bytes = encodeZnode(value)
         for (const decoded of [decodeZnode(bytes), decodeZnode(bytes, shared), decodeZnode(bytes, shared)]) {
@@ -51,8 +51,8 @@ describe('tree codec', () => {
     )
   })
 
-  it('R5: round-trips every session', () => {
-    fc.assert(
+  it('R5: round-trips every session', async () => {
+    await fc.assert(
       fc.property(sessionRecord, value => {
         const bytes = encodeSession(value)
         expect(decodeSession(bytes)).to.deep.equal(value)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CborWriter } from '../../../../lib/model/codec/cbor-writer.js'
 import { requestCodec } from '../../../../lib/model/codec/request-codec.js'
 import type { ForwardableRequest, Request } from '../../../../lib/model/messages/request.js'
@@ -108,7 +108,7 @@ describe('what peers can write down', () => {
     expect(isTooLarge({ kind: 'closeSession' }, 1)).to.equal(false)
   })
 
-  it('never counts less than what the encoder writes', () => {
+  it('never counts less than what the encoder writes', async () => {
     const path = fc.string({ unit: 'binary', maxLength: 40 })
     const acl = fc.array(fc.record({ perms: fc.integer(), scheme: path, id: path }), { maxLength: 4 })
     const data = fc.option(fc.uint8Array({ maxLength: 300 }))
@@ -119,7 +119,7 @@ describe('what peers can write down', () => {
       fc.record({ kind: fc.constantFrom('delete' as const, 'check' as const), path, version }),
     )
     const multi = fc.record({ kind: fc.constant('multi' as const), steps: fc.array(step, { minLength: 1 }) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(step, multi), request => {
         expect(refusal(request)).to.be.oneOf([undefined, 'DATA_TOO_LARGE'])
         expect(written(request)).to.be.at.most(requestBytes(request))

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readQuota, writeQuota } from '../../../../lib/model/tree/quota-text.js'
 
 const numbers = (text: string) => {
@@ -15,10 +15,10 @@ describe('text of a quota', () => {
     expect(numbers('')).to.deep.equal([-1, -1, -1, -1])
   })
 
-  it('ignores malformed parts', () => {
+  it('ignores malformed parts', async () => {
     for (const text of ['count', 'count=x', 'count=0x10', 'count=1.5', 'count=9223372036854775807', '=5', 'null'])
       expect(numbers(text), text).to.deep.equal([-1, -1, -1, -1])
-    fc.assert(fc.property(fc.string(), text => void readQuota(text)))
+    await fc.assert(fc.property(fc.string(), text => void readQuota(text)))
   })
 
   it('is written with the further pairs sorted after the odd `=`', () => {

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { contentState } from '../../../../lib/core/tree/digest.js'
 import { bytesOfData, DATA_AS_STRING_MAX, keepData } from '../../../../lib/model/tree/znode-data.js'
 
 const bytes = fc.uint8Array({ maxLength: DATA_AS_STRING_MAX + 20 }).map(array => Uint8Array.from(array))
 
 describe('data of a znode in memory', () => {
-  it('are the bytes that they were, short and long', () => {
-    fc.assert(
+  it('are the bytes that they were, short and long', async () => {
+    await fc.assert(
       fc.property(bytes, value => {
         const kept = keepData(value)
         expect(typeof kept === 'string').to.equal(value.length <= DATA_AS_STRING_MAX)
@@ -19,8 +19,8 @@ describe('data of a znode in memory', () => {
     expect(bytesOfData(keepData(null))).to.equal(null)
   })
 
-  it('have the same checksum in both forms', () => {
-    fc.assert(
+  it('have the same checksum in both forms', async () => {
+    await fc.assert(
       fc.property(bytes, value => {
         expect(contentState('/a', keepData(value))).to.equal(contentState('/a', value))
       }),

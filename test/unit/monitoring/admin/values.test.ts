@@ -1,7 +1,7 @@
 /** The parts of the admin page that need no browser and no peer: forms of a value, differences, limits of lists. */
 import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PeerReads } from '../../../../lib/host/clients/peer-reads.js'
 import { type ListDependencies, listWatches } from '../../../../lib/host/inspection/lists.js'
 import { RoleHistory } from '../../../../lib/host/monitors/role-history.js'
@@ -14,7 +14,7 @@ const bytesOf = (text: string) => new TextEncoder().encode(text)
 const seeded = { seed: 1, numRuns: 300 }
 
 describe('a value on the admin page', () => {
-  it('comes back unchanged from each form that is offered for it', () => {
+  it('comes back unchanged from each form that is offered for it', async () => {
     const pieces = fc.array(fc.constantFrom('a', '\r\n', '\n', '\r', '\ufeff', ' ', '1', '"', '\0', 'ü'))
     const texts = fc.oneof(
       fc.json(),
@@ -28,17 +28,17 @@ describe('a value on the admin page', () => {
         expect(encode(text.replace(/\r\n?/g, '\n')), form).to.deep.equal(bytes)
       }
     }
-    fc.assert(fc.property(fc.oneof(fc.uint8Array(), texts.map(bytesOf)), comesBack), seeded)
+    await fc.assert(fc.property(fc.oneof(fc.uint8Array(), texts.map(bytesOf)), comesBack), seeded)
   })
 
-  it('is laid out as JSON without a change of its numbers, and stays small when it is deep', () => {
+  it('is laid out as JSON without a change of its numbers, and stays small when it is deep', async () => {
     const asJavaScript = (json: string) => laidOut(json).join('') === JSON.stringify(JSON.parse(json), undefined, 2)
-    fc.assert(fc.property(fc.json({ maxDepth: 4 }), asJavaScript), seeded)
+    await fc.assert(fc.property(fc.json({ maxDepth: 4 }), asJavaScript), seeded)
     expect(laidOut('[9007199254740993,1.0E+2]').join('')).to.equal('[\n  9007199254740993,\n  1.0E+2\n]')
     expect(laidOut('['.repeat(5000) + ']'.repeat(5000)).join('').length).to.be.below(500_000)
   })
 
-  it('has a difference from which both texts can be rebuilt', () => {
+  it('has a difference from which both texts can be rebuilt', async () => {
     const lines = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 30, size: 'max' })
     const rebuilds = (before: string[], after: string[]) => {
       const [rebuilt, rest]: [string[], string[]] = [[], [...before]]
@@ -49,7 +49,7 @@ describe('a value on the admin page', () => {
       }
       expect([rebuilt, rest]).to.deep.equal([after, []])
     }
-    fc.assert(fc.property(lines, lines, rebuilds), seeded)
+    await fc.assert(fc.property(lines, lines, rebuilds), seeded)
     expect(difference('x\na\nb', 'a\nb\ny').map(({ kind }) => kind)).to.deep.equal(['removed', 'same', 'same', 'added'])
   })
 })

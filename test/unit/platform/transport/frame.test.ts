@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hasCode } from '../../../../lib/model/errors.js'
 import { FrameDecoder, frameHeader } from '../../../../lib/platform/transport/frame.js'
 import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.js'
@@ -76,8 +76,8 @@ describe('frame decoder', () => {
     expect(process.memoryUsage().arrayBuffers - arrayBuffers).to.be.lessThan(2_000_000)
   })
 
-  it('finds any frames in any chunks', () => {
-    fc.assert(
+  it('finds any frames in any chunks', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 20 }),
         fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 30 }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
@@ -45,13 +45,13 @@ const hellos: fc.Arbitrary<Hello> = fc.record({
 })
 
 describe('hello', () => {
-  it('comes back as it was, within the first frame', () => {
+  it('comes back as it was, within the first frame', async () => {
     for (const hello of [one, two, { ...one, role: 'observer' as const, ensemble: 'ж'.repeat(127) }]) {
       const bytes = encodeHello(hello)
       expect(decodeHello(bytes)).to.deep.equal(hello)
       expect(bytes.length).to.be.at.most(FIRST_FRAME_BYTES_MAX)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(hellos, hello => {
         expect(decodeHello(encodeHello(hello))).to.deep.equal(hello)
       }),
@@ -84,8 +84,8 @@ describe('hello', () => {
     }
   })
 
-  it('E8: of random bytes is PROTOCOL_ERROR', () => {
-    fc.assert(
+  it('E8: of random bytes is PROTOCOL_ERROR', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), bytes => {
         expectMalformed(bytes)
       }),
@@ -122,9 +122,9 @@ describe('judgement of a hello', () => {
     expect(checkHello(one, reconfigured, undefined, { sameMembers: false })).to.deep.include({ accepted: true })
   })
 
-  it('is the same from both sides', () => {
+  it('is the same from both sides', async () => {
     const outcomes = new Set<boolean>()
-    fc.assert(
+    await fc.assert(
       fc.property(hellos, hellos, fc.boolean(), (mine, other, isMember) => {
         const theirs = isMember ? { ...other, ensemble: mine.ensemble, membersHash: mine.membersHash } : other
         const here = checkHello(mine, theirs)

@@ -1,12 +1,12 @@
 /** How many shares each member of a partition gets. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { quotaOf } from '../../../../lib/recipes/groups/partition-view.js'
 
 describe('a partition', () => {
-  it('has quotas that add up, and that never shrink when a member leaves', () => {
+  it('has quotas that add up, and that never shrink when a member leaves', async () => {
     const count = fc.integer({ min: 1, max: 50 })
-    fc.assert(
+    await fc.assert(
       fc.property(count, count, fc.nat(49), (shares, members, leaving) => {
         const quotas = (of: number) => Array.from({ length: of }, (_, rank) => quotaOf(rank, of, shares))
         const before = quotas(members + 1)

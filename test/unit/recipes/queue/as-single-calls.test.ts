@@ -1,6 +1,6 @@
 /** K7: concurrent calls of a queue share writes, and a program sees the same as if it had sent them one by one. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { json } from '../../../../lib/index.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../../lib/testing/index.js'
@@ -65,7 +65,7 @@ describe('K7: the concurrent calls of a queue', function () {
 
   it('have the order, outcomes and fences of single calls', () =>
     fc.assert(
-      fc.asyncProperty(scenario, async given => {
+      fc.property(scenario, async given => {
         expect(await observe(given, true)).to.deep.equal(await observe(given, false))
       }),
       { numRuns: 15 },

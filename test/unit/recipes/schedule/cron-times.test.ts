@@ -1,6 +1,6 @@
 /** When expressions are due, in particular where the clocks change. */
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
 
 const HOUR = 3_600_000
@@ -53,12 +53,12 @@ describe('cron times', () => {
     expect(next(due)).to.equal(due + 24 * HOUR)
   })
 
-  it('are the last that was due, whatever the clocks do', () => {
+  it('are the last that was due, whatever the clocks do', async () => {
     const crons = ['30 2 * * *', '0 3 * * *', '*/20 * * * *', '0 1,2,3 * * *', '15 2 * * SUN']
     const zones = ['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'UTC']
     const times = crons.flatMap(cron => zones.map(zone => cronTimes(cron, zone)))
     const changes = [at('2026-03-29T00:00Z'), at('2026-10-25T00:00Z'), at('2026-03-08T06:00Z'), at('2026-11-01T06:00Z')]
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...times),
         fc.constantFrom(...changes),

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
-import fc, { type Arbitrary } from 'fast-check'
+import type { Arbitrary } from 'fast-check'
+import * as fc from 'fast-check'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { DATA_AS_STRING_MAX } from '../../../../lib/model/tree/znode-data.js'
 import { zxid } from '../../../../lib/model/zxid.js'
@@ -168,16 +169,16 @@ describe('jute records', () => {
   }
 
   for (const [name, record, values] of juteValues) {
-    it(`survive a round trip: ${name} (R5)`, () => {
-      fc.assert(
+    it(`survive a round trip: ${name} (R5)`, async () => {
+      await fc.assert(
         fc.property(values as Arbitrary<never>, value => {
           expect(plain(decode(record, encode(record, value)))).to.deep.equal(plain(value))
         }),
       )
     })
 
-    it(`throw PROTOCOL_ERROR for every truncation: ${name} (R5)`, () => {
-      for (const value of fc.sample(values as Arbitrary<never>, { seed: 1, numRuns: 5 })) {
+    it(`throw PROTOCOL_ERROR for every truncation: ${name} (R5)`, async () => {
+      for (const value of await fc.sample(values as Arbitrary<never>, { seed: 1, numRuns: 5 })) {
         const bytes = encode(record, value)
         // Older versions do not send `readOnly`, the last byte.
         const required = bytes.length - ((value as { readOnly?: boolean })?.readOnly === undefined ? 0 : 1)
@@ -267,9 +268,9 @@ describe('jute writer', () => {
     expect(writer.length).to.equal(0)
   })
 
-  it('never overwrites bytes that were taken', () => {
+  it('never overwrites bytes that were taken', async () => {
     const writer = new JuteWriter()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arbitrary.text, { maxLength: 20 }), texts => {
         const taken = texts.map(text => {
           writer.text(text)

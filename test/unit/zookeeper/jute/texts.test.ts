@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
 import { list, text } from '../../../../lib/zookeeper/jute/schema.js'
 import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
 
 describe('a vector of strings', () => {
-  it('is read as it was written, with short, long and non-ASCII strings side by side', () => {
+  it('is read as it was written, with short, long and non-ASCII strings side by side', async () => {
     const name = fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.string({ maxLength: 600, size: 'max' }))
     const holds = fc.property(fc.array(name, { maxLength: 30, size: 'max' }), names => {
       const writer = new JuteWriter()
@@ -14,6 +14,6 @@ describe('a vector of strings', () => {
       expect(reader.texts()).to.deep.equal(names)
       expect(reader.remaining).to.equal(0)
     })
-    fc.assert(holds)
+    await fc.assert(holds)
   })
 })

@@ -1,7 +1,7 @@
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Level } from 'level'
 import { crc32c, maskedCrc32c, viewOf } from '../../../../../lib/storage/level/leveldb/crc32c.js'
 import { uncompress } from '../../../../../lib/storage/level/leveldb/snappy.js'
@@ -71,8 +71,8 @@ describe('Snappy', () => {
     return { input: Uint8Array.from([...length, ...body]), output }
   }
 
-  it('restores what was compressed, in every form of its elements', () => {
-    fc.assert(
+  it('restores what was compressed, in every form of its elements', async () => {
+    await fc.assert(
       fc.property(fc.array(element, { maxLength: 30 }), fc.integer({ min: 0, max: 3 }), (elements, form) => {
         const { input, output } = compress(elements, form)
         expect([...uncompress(input, output.length)!]).to.deep.equal(output)
@@ -85,8 +85,8 @@ describe('Snappy', () => {
     )
   })
 
-  it('takes any bytes without an exception, and writes no more than it may', () => {
-    fc.assert(
+  it('takes any bytes without an exception, and writes no more than it may', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), bytes => {
         expect(uncompress(bytes, 1000)?.length ?? 0).to.be.at.most(1000)
       }),

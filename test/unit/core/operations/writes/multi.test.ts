@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { MultiStep } from '../../../../../lib/model/messages/request.js'
 import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
 import { EPHEMERAL_SEQUENTIAL, PERSISTENT_SEQUENTIAL } from '../../../../../lib/model/tree/create-mode.js'
@@ -90,8 +90,8 @@ describe('multi', () => {
     expect([...bench.replica.tree.childrenOf('/')]).to.deep.equal(['zookeeper', 'n-0000000000', 'n-0000000001'])
   })
 
-  it('C9: a failed one leaves the pending state unchanged', () => {
-    fc.assert(
+  it('C9: a failed one leaves the pending state unchanged', async () => {
+    await fc.assert(
       fc.property(
         fc.array(writes, { maxLength: 15, size: 'max' }),
         fc.nat(15),

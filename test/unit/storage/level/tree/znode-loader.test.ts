@@ -43,7 +43,7 @@ function loadedFromPacks(): ZnodeLoader {
   for (const [n, [path, znode]] of [...znodes].entries()) {
     writer.add('node', path, encodeZnode(znode))
     if (n % 2 === 0) continue
-    for (const reader = new SnapshotChunkReader(writer.end()!); reader.next(); ) nodes.addPacked(reader.key(), reader)
+    for (const reader = new SnapshotChunkReader(writer.end()!); reader.next();) nodes.addPacked(reader.key(), reader)
   }
   nodes.end()
   return nodes
