@@ -33,9 +33,6 @@ interface Bounds {
 }
 
 const ROWS = [...MEASURED_ROWS, REST_ROW]
-const NODE_IGNORED =
-  '--node is ignored, because all contestants get the Node.js that runs this command. ' +
-  'Run it with the other one, or ask the question node-versions'
 const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000' } as const
 /** For `--quick`. These questions need only Node.js. */
 const QUICK = { names: ['everyday', 'transports'], args: ['--alone', '--seconds=1', '--rounds=1', '--settle=8'] }
@@ -68,7 +65,6 @@ export function parseArguments(args: readonly string[], known: readonly string[]
   requireFile('zookeeper', zookeeper, 'lib')
   requireFile('etcd', etcd, 'etcd')
   requireFile('former', former, 'dist/lib/index.js')
-  if (values.node !== undefined) console.warn(NODE_IGNORED)
   return {
     names: quick && positionals.length === 0 ? QUICK.names : positionals,
     seconds: numberIn('seconds', values.seconds),
@@ -105,7 +101,6 @@ function parsed(args: readonly string[]) {
         out: { type: 'string', default: 'bench-report' },
         zookeeper: { type: 'string' },
         etcd: { type: 'string' },
-        node: { type: 'string' },
         former: { type: 'string' },
       },
     })

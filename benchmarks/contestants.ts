@@ -13,8 +13,6 @@ export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'
  * another version of vivarium. `far-store` is `in-memory` with a remote store, and `sql-store` with PostgreSQL.
  */
 const SERVICES = ['in-memory', 'former', 'far-store', 'sql-store', 'on-disks', 'bare'] as const
-/** `in-memory` on each of these versions. */
-const NODES = ['node-24', 'node-20'] as const
 /** `in-memory` with the flags for a small heap, and without. */
 const HEAPS = ['flags', 'no-flags'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
@@ -23,7 +21,6 @@ export const SHAPES = ['voters-3', 'voters-5', 'voters-7', 'observers-2', 'obser
 export const CONTESTANTS = [
   ...SERVICES,
   ...HEAPS,
-  ...NODES,
   ...SERVERS,
   'PostgreSQL',
   'Redis',

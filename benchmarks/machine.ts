@@ -64,8 +64,10 @@ export function peakMiB(pid: number): number {
 }
 
 /** The memory of Node.js without a program. */
-export function bareMiB(node = process.execPath): Memory {
-  return memoryIn(execFileSync(node, ['-p', 'fs.readFileSync("/proc/self/status", "utf8")'], { encoding: 'utf8' }))
+export function bareMiB(): Memory {
+  return memoryIn(
+    execFileSync(process.execPath, ['-p', 'fs.readFileSync("/proc/self/status", "utf8")'], { encoding: 'utf8' }),
+  )
 }
 
 /** Runs `work`, and resolves with the peaks of each process. The kernel keeps no anonymous peak, so that is sampled. */

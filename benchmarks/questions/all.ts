@@ -16,7 +16,6 @@ import { sizes } from './ensemble/sizes.js'
 import { confirmed } from './everyday/confirmed.js'
 import { everyday } from './everyday/everyday.js'
 import { members } from './everyday/members.js'
-import { nodeVersions } from './everyday/node-versions.js'
 import { resident } from './everyday/resident.js'
 import { smallHeap } from './everyday/small-heap.js'
 import { cutOff, failover } from './failover/failover.js'
@@ -41,7 +40,6 @@ export const questions: readonly (Question | FreshQuestion)[] = [
   roundTrip,
   resident,
   smallHeap,
-  nodeVersions,
   transports,
   sizes,
   start,

@@ -9,7 +9,7 @@ import type { Figure } from '../question.js'
 import { median } from '../statistics.js'
 
 /** The first of these that has a figure stands for vivarium. */
-const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'flags', 'node-24']
+const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'flags']
 const PEERS: readonly Contestant[] = [
   'ZooKeeper',
   'etcd',
@@ -18,7 +18,6 @@ const PEERS: readonly Contestant[] = [
   'node-zookeeper-client',
   'zookeeper-native',
   'no-flags',
-  'node-20',
 ]
 
 export interface Ratio {

@@ -23,7 +23,8 @@ describe('npm scripts and suites', () => {
     expect(inJobs).to.have.members(namesIn(gate, /^ {2}"\$1" \w+ (\w+)/gm))
   })
 
-  it('run the everyday tests on Node.js 24 too', () => {
-    expect(read('.github/workflows/ci.yml')).to.match(/image: node:24\b.*\n( {4}.*\n)* {6}- run: npm test\n/)
+  it('run the gate on the Node.js that the package asks for', () => {
+    const [, line] = /^>=(\d+)$/.exec(JSON.parse(read('package.json')).engines.node)!
+    expect(read('.github/workflows/ci.yml')).to.include(`image: node:${line}-`)
   })
 })

@@ -27,7 +27,7 @@ export function bundled(file: string): string {
 function bundle(file: string): string {
   // The bundle lies below node_modules, where it finds the packages that it imports.
   const outfile = join(root, 'node_modules/.cache', `vivarium-${basename(file)}-${process.pid}-${Date.now()}.mjs`)
-  const output = { outfile, platform: 'node', format: 'esm', target: 'node20' } as const
+  const output = { outfile, platform: 'node', format: 'esm', target: 'node26' } as const
   buildSync({ ...output, entryPoints: [file], bundle: true, packages: 'external', logLevel: 'error' })
   return outfile
 }

@@ -7,12 +7,8 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import Module from 'node:module'
+import { createRequire, registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { isMainThread } from 'node:worker_threads'
-
-// Where Node.js has synchronous hooks, tsx uses those, and they would run before these.
-if (isMainThread && Module.registerHooks === undefined) Module.register(import.meta.url)
 
 const ROOT = new URL('../../', import.meta.url).href
 const FOLDERS = ['lib/', 'transports/', 'test/'].map(folder => ROOT + folder)
@@ -21,7 +17,7 @@ const TSCONFIG = readFileSync(new URL('tsconfig.json', ROOT), 'utf8')
 
 const isSource = url => url?.endsWith('.ts') && FOLDERS.some(folder => url.startsWith(folder))
 
-export function resolve(specifier, context, nextResolve) {
+function resolve(specifier, context, nextResolve) {
   if (specifier.startsWith('.') && isSource(context.parentURL)) {
     const url = new URL(specifier.replace(/\.js$/, '.ts'), context.parentURL)
     if (isSource(url.href) && existsSync(url)) return { url: url.href, format: 'module', shortCircuit: true }
@@ -29,19 +25,18 @@ export function resolve(specifier, context, nextResolve) {
   return nextResolve(specifier, context)
 }
 
-export async function load(url, context, nextLoad) {
+function load(url, context, nextLoad) {
   if (!isSource(url)) return nextLoad(url, context)
-  return { source: await compiled(new URL(url)), format: 'module', shortCircuit: true }
+  return { source: compiled(new URL(url)), format: 'module', shortCircuit: true }
 }
 
-async function compiled(url) {
+function compiled(url) {
   const source = readFileSync(url, 'utf8')
   const hash = createHash('sha256').update([url, process.version, TSCONFIG, source].join('\0')).digest('hex')
   const file = fileURLToPath(new URL(hash, CACHE))
   if (existsSync(file)) return readFileSync(file, 'utf8')
 
-  const { transform } = await import('esbuild')
-  const { code } = await transform(source, {
+  const { code } = createRequire(import.meta.url)('esbuild').transformSync(source, {
     loader: 'ts',
     format: 'esm',
     target: `node${process.versions.node}`,
@@ -57,3 +52,6 @@ async function compiled(url) {
   renameSync(unfinished, file)
   return code
 }
+
+// Later hooks run first.
+registerHooks({ resolve, load })

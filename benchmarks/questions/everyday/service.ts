@@ -11,8 +11,6 @@ const PROGRAM = fileURLToPath(new URL('./instance.js', import.meta.url))
 interface Launch {
   /** instance.js of another build. */
   readonly program?: string | undefined
-  /** The binary of another Node.js. */
-  readonly node?: string
   /** For Node.js. */
   readonly flags?: readonly string[]
   /** Those of ZooKeeper or etcd. Each is the place of one instance. */
@@ -28,12 +26,12 @@ export class Service implements AsyncDisposable {
   readonly #fork: (instance: number) => ChildProcess
 
   private constructor(product: ProductName, places: readonly string[], launch: Launch) {
-    const { program = PROGRAM, node: execPath = process.execPath, flags = [] } = launch
+    const { program = PROGRAM, flags = [] } = launch
     this.servers = launch.servers
     this.#places = places
     this.#fork = instance => {
       const args = [product, places[instance % places.length]!, `${instance}`]
-      return owned(fork(program, args, { ...OWN_GROUP, execPath, execArgv: [...flags], serialization: 'advanced' }))
+      return owned(fork(program, args, { ...OWN_GROUP, execArgv: [...flags], serialization: 'advanced' }))
     }
   }
 

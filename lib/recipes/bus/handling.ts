@@ -7,7 +7,6 @@ import type { ClientClock } from '../../platform/clock.js'
 
 /** Shared by all buses, because a handler of one may call another. */
 export const handlingContext = new AsyncLocalStorage<Handling>()
-let running = 0
 
 export class Handling {
   readonly ended: Promise<void>
@@ -24,7 +23,6 @@ export class Handling {
     this.ended = new Promise(resolve => {
       this.#resolve = resolve
     })
-    running += 1
   }
 
   /** The time since the handler of the root began. */
@@ -37,7 +35,6 @@ export class Handling {
   }
 
   end(): void {
-    running -= 1
     this.isRunning = false
     this.#resolve()
   }
@@ -47,9 +44,4 @@ export class Handling {
 export function currentHandling(): Handling | undefined {
   const handling = handlingContext.getStore()
   return handling?.isRunning ? handling : undefined
-}
-
-/** Before Node.js 24, an AsyncLocalStorage slows all promises of the process. The next handler enables it again. */
-export function disableContextIfIdle(): void {
-  if (running === 0) handlingContext.disable()
 }

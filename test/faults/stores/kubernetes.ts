@@ -10,8 +10,6 @@ import { openKubernetesStore } from '../../../lib/store/kubernetes/kubernetes-st
 import { isLackOfRoom } from '../../../lib/store/room/lack-of-room.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { install } from '../../release/node-versions/install.js'
-import { VERSIONS } from '../../release/node-versions/selection.js'
 import { root } from '../../support/built.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
@@ -206,9 +204,7 @@ describe('the store at kubernetes://', () => {
       const store = await openStore('kubernetes://shop').catch(error => void console.log(error.reason))
       if (store) console.log(await store.write('outside', Buffer.from('data')), store.processes)`
     const options = { cwd: root, env: { KUBECONFIG: file }, encoding: 'utf8' } as const
-    // The client needs Node.js 22. main.ts has installed it.
-    const { binary } = (await install(VERSIONS[1]!)) as { binary: string }
-    const run = () => execFileSync(binary, ['--input-type=module', '-e', program], options).trim()
+    const run = () => execFileSync(process.execPath, ['--input-type=module', '-e', program], options).trim()
     expect(run()).to.include('a kubeconfig that can be read (ENOENT)')
     writeFileSync(file, JSON.stringify(config))
     const printed = run()

@@ -5,8 +5,6 @@
  */
 import { fileURLToPath } from 'node:url'
 import Mocha from 'mocha'
-import { install } from '../../release/node-versions/install.js'
-import { VERSIONS } from '../../release/node-versions/selection.js'
 import { minioMissing } from '../../support/stores/minio.js'
 import { kubernetesMissing } from '../fleet/kubernetes/control-plane.js'
 import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.js'
@@ -18,8 +16,7 @@ const reasonsToSkip = {
   'postgres-fleets': () => undefined,
   'postgres-admin': () => undefined,
   etcd: kubernetesMissing,
-  kubernetes: async () =>
-    kubernetesMissing() ?? namespacesMissing() ?? Reflect.get(await install(VERSIONS[1]!), 'skipped'),
+  kubernetes: () => kubernetesMissing() ?? namespacesMissing(),
 }
 
 /** Resolves with the number of failures. */

@@ -65,5 +65,5 @@ async function buildExamples(folder: string): Promise<void> {
   const entryPoints = readdirSync(outbase, { recursive: true, encoding: 'utf8' })
     .filter(name => name.endsWith('.ts'))
     .map(name => join(outbase, name))
-  await build({ entryPoints, outbase, outdir: join(folder, 'dist/examples'), format: 'esm', target: 'node20' })
+  await build({ entryPoints, outbase, outdir: join(folder, 'dist/examples'), format: 'esm', target: 'node26' })
 }

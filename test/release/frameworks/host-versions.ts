@@ -102,7 +102,7 @@ async function bundleTests(tests: readonly string[], outdir: string): Promise<vo
     outExtension: { '.js': '.mjs' },
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     keepNames: true,
     external: ['@nestjs/*', '@openfeature/*', '@opentelemetry/*', 'fastify', 'rxjs', 'vivarium'],

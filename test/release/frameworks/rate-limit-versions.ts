@@ -108,7 +108,7 @@ async function bundleTests(outfile: string): Promise<void> {
     outfile,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     keepNames: true,
     external: ['@nestjs/*', 'express-rate-limit', 'reflect-metadata'],

@@ -11,11 +11,11 @@ import { install } from './projects.js'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 
-/** undici 6 does not know the handlers of Node.js 26, and undici 8 needs Node.js 22. */
-const NODE_LINES = { '6.29.2': [20, 22, 24], '7.30.5': [20, 22, 24, 26], '8.14.1': [22, 24, 26] }
+/** undici 6 does not know the handlers of Node.js 26. */
+const UNDICI = ['7.30.5', '8.14.1']
 
 export function describeUndiciVersions(): void {
-  for (const [undici, lines] of Object.entries(NODE_LINES))
+  for (const undici of UNDICI)
     describe(`GroupDispatcher with undici ${undici}`, () => {
       let project: string
 
@@ -26,13 +26,13 @@ export function describeUndiciVersions(): void {
           outfile: join(project, 'tests.mjs'),
           bundle: true,
           platform: 'node',
-          target: 'node20',
+          target: 'node26',
           format: 'esm',
           external: ['vivarium', 'undici'],
         })
       })
 
-      for (const version of VERSIONS.filter(each => lines.includes(Number.parseInt(each, 10))))
+      for (const version of VERSIONS)
         it(`works on Node.js ${version}`, async function () {
           const node = await installNode(version)
           if ('skipped' in node) {

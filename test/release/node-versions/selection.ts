@@ -3,8 +3,8 @@
  * The core and its simulation use only the language, so they are left out.
  */
 
-/** The lowest version that package.json allows, then one of each even line. Exact, so that a run can be repeated. */
-export const VERSIONS: readonly string[] = ['20.19.0', '22.23.3', '24.24.0', '26.10.0']
+/** The lowest version that package.json allows, then the latest. Exact, so that a run can be repeated. */
+export const VERSIONS: readonly string[] = ['26.0.0', '26.15.1']
 
 export interface Part {
   /** Below test/. */

@@ -30,7 +30,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   packages: 'external',
   // Without the `paths` of tsconfig.json, `vivarium` is the built package.
   tsconfigRaw: {},

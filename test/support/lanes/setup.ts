@@ -1,5 +1,4 @@
 /** Mocha loads this file in each worker, before the tests. */
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { existsSync } from 'node:fs'
 import inspector from 'node:inspector'
 import * as fc from 'fast-check'
@@ -25,14 +24,6 @@ Object.assign(process.env, { NODE_ENV: 'test' })
 
 // `.ci/run --search` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
 fc.configureGlobal({ seed: Number(TEST_SEED) })
-
-// Before Node.js 24, an AsyncLocalStorage that one file has used would slow the promises of all later files.
-const usedStorages = new Set<AsyncLocalStorage<unknown>>()
-const { run } = AsyncLocalStorage.prototype
-AsyncLocalStorage.prototype.run = function (this: AsyncLocalStorage<unknown>, ...given: unknown[]) {
-  usedStorages.add(this)
-  return Reflect.apply(run, this, given)
-}
 
 function keepOnly(lanes: readonly string[], suite: Mocha.Suite): void {
   suite.tests = suite.tests.filter(test => {
@@ -68,8 +59,6 @@ export const mochaHooks = {
   afterAll(this: Mocha.Context): void {
     this.timeout(0)
     removeTestFolders()
-    for (const storage of usedStorages) storage.disable()
-    usedStorages.clear()
     if (TEST_TIMES && testFile) recordTime(TEST_TIMES, pathInTests(testFile))
     if (!hadDefaultFolder && existsSync('.vivarium')) throw new Error('a test has left .vivarium in the checkout')
   },

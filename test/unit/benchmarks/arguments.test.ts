@@ -1,4 +1,3 @@
-import { mock } from 'node:test'
 import { expect } from 'chai'
 import { BadArguments, parseArguments } from '../../../benchmarks/arguments.js'
 
@@ -16,13 +15,6 @@ const refusal = (...args: string[]): string => {
 describe('arguments of the benchmarks', () => {
   it('have defaults', () => {
     expect(parseArguments([], known)).to.include({ seconds: 1.5, rounds: 3, full: false, inFlight: undefined })
-  })
-
-  it('take --node, and say that it is ignored', () => {
-    const { mock: warnings } = mock.method(console, 'warn', () => undefined)
-    parseArguments(['--node', process.execPath], known)
-    warnings.restore()
-    expect(warnings.calls[0]?.arguments[0]).to.include('--node is ignored')
   })
 
   it('take names, numbers and a list of calls in flight', () => {

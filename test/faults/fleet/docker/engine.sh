@@ -2,7 +2,7 @@
 # Debian's Docker Engine. engine.ts runs this file in the engine's directory, as root.
 #   engine.sh confine      prepares the namespaces, and returns
 #   engine.sh run          runs the engine until it ends
-#   engine.sh base NODE    imports the image `base`, in place of node:22-slim
+#   engine.sh base NODE    imports the image `base`, in place of node:26-slim
 #
 # The engine must not touch the machine:
 # - It has network, mount, process, IPC and host name namespaces of its own, and no route out.
