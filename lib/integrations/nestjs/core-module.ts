@@ -73,7 +73,7 @@ const firstHooks: FactoryProvider<StopHooks> = {
   provide: Symbol('vivarium first hooks'),
   inject: [Lifecycle, DiscoveryService],
   useFactory(lifecycle: Lifecycle, discovery: DiscoveryService) {
-    setDistance(discovery, CoreModule, Number.POSITIVE_INFINITY)
+    setOrder(discovery, FirstModule, Number.POSITIVE_INFINITY)
     return lifecycle.stopHooks()
   },
 }
@@ -83,7 +83,7 @@ const lastHooks: FactoryProvider<OnModuleInit & OnApplicationBootstrap & StopHoo
   provide: Symbol('vivarium last hooks'),
   inject: [Lifecycle, DiscoveryService],
   useFactory(lifecycle: Lifecycle, discovery: DiscoveryService) {
-    setDistance(discovery, JobsModule, -1)
+    setOrder(discovery, JobsModule, -1)
     return {
       onModuleInit: () => lifecycle.prepare(() => findJobs(discovery)),
       onApplicationBootstrap: () => lifecycle.start(),
@@ -92,23 +92,29 @@ const lastHooks: FactoryProvider<OnModuleInit & OnApplicationBootstrap & StopHoo
   },
 }
 
+/** Nest overwrites the priority of a global module, and of those from which one injects. */
+class FirstModule {}
+Module({ imports: [DiscoveryModule], providers: [firstHooks] })(FirstModule)
+
 class JobsModule {}
 Module({ imports: [DiscoveryModule], providers: [lastHooks] })(JobsModule)
 
 export class CoreModule {}
 Global()(CoreModule)
 Module({
-  imports: [DiscoveryModule, JobsModule],
-  providers: [options, client, indicator, lifecycle, firstHooks],
+  imports: [DiscoveryModule, FirstModule, JobsModule],
+  providers: [options, client, indicator, lifecycle],
   exports: [RESOLVED, Lifecycle, Client, VivariumHealthIndicator],
 })(CoreModule)
 
 /**
- * Nest starts the modules by falling distance from the root module, and has no option for this order.
- * Without a distance of their own, the jobs would still run while a service closes its database.
+ * Nest starts the modules by falling `hooksPriority`, which versions up to 12.7 lack, and then by falling distance from
+ * the root module. It has no option for this order.
+ * Without a place of their own, the jobs would still run while a service closes its database.
  */
-function setDistance(discovery: DiscoveryService, module: Type, distance: number): void {
-  discovery.getProviders().find(({ token }) => token === module)!.host!.distance = distance
+function setOrder(discovery: DiscoveryService, module: Type, rank: number): void {
+  const { host } = discovery.getProviders().find(({ token }) => token === module)!
+  Object.assign(host!, { distance: rank, hooksPriority: rank })
 }
 
 /** Nest would inject one of the two, and ignore the other. */
