@@ -22,6 +22,9 @@ const stamp = path.join(import.meta.dirname, 'node_modules/.installed')
 const wanted = `${process.version}\n${readFileSync(path.join(import.meta.dirname, 'package-lock.json'))}`
 if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== wanted) {
   npm('ci', '--ignore-scripts', '--no-audit', '--no-fund')
+  // The V8 of Node.js 26 lacks that constant, and nan has one in its place.
+  const binding = path.join(import.meta.dirname, 'node_modules/zookeeper/src/node-zk.cpp')
+  writeFileSync(binding, readFileSync(binding, 'utf8').replaceAll(', DEFAULT,', ', Nan::DEFAULT,'))
   npm('rebuild', 'zookeeper')
   writeFileSync(stamp, wanted)
 }
