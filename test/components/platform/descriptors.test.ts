@@ -47,7 +47,7 @@ describe('a shortage of file descriptors', function () {
     expect(await useEachPart('before')).to.deep.equal({ refusal: 'EMFILE', failures: {}, reasons: [] })
   })
 
-  it('that begins during an import fails the later uses of that part', async () => {
+  it('that begins during an import fails the later uses of that part, and says to restart', async () => {
     // Without a store or a disk, nothing else closes a descriptor that the import could get.
     const program = `
       import { settings, start } from 'vivarium'
@@ -58,18 +58,22 @@ describe('a shortage of file descriptors', function () {
       takeAll()
       await first
       free()
-      console.log(await open())
+      const message = await open()
+      const causes = zk.health().causes.filter(({ code }) => code === 'load-failed')
+      console.log(JSON.stringify([message, ...causes.map(({ message }) => message)]))
       process.exit()`
     const command = ['-c', 'ulimit -n 256 && exec "$@"', '-', process.execPath, '--input-type=module', '-e', program]
     const { stdout } = await promisify(execFile)('sh', command, { cwd: root })
-    expect(stdout).to.match(/descriptors ran out during the import.*Restart the process/)
+    const messages: string[] = JSON.parse(stdout)
+    expect(messages).to.have.length(2)
+    for (const message of messages)
+      expect(message).to.match(/descriptors ran out during the import.*Restart the process/)
   })
 
-  it('that begins during an import says to restart, in each later error and in health()', async () => {
+  it('that begins during the imports of all parts fails no later use for another reason', async () => {
     const { failures, reasons } = await useEachPart('during')
     // Which imports fail is a race: an import may get a descriptor that the store has just closed.
-    expect(failures).not.to.deep.equal({})
-    expect(reasons).to.have.length(1)
+    expect(reasons).to.have.length(Math.min(1, Object.keys(failures).length))
     for (const message of [...Object.values(failures), ...reasons])
       expect(message).to.match(/descriptors ran out during the import.*Restart the process/)
   })
