@@ -37,6 +37,8 @@ describe('the workloads of a deployed fleet', function () {
         const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
         undo?.()
         expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
+        // The fleet's own lock may fail first, which says nothing of the workload's checker.
+        if (violation?.row === 'A8') continue
         if (violation !== undefined) return void expect(violation.row, violation.message).to.be.oneOf([...mutant.rows])
       }
       expect.fail(`the mutant survives seeds 1 to ${SEEDS_MAX}`)

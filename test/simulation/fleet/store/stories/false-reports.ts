@@ -28,10 +28,27 @@ function writeFromTheRecordOn(fleet: StoredFleet, successor: Instance, former: I
   fleet.failStore(slowly, successor)
 }
 
+/** The former leader reads the record late, and is quiet until the successor serves. */
+async function writeBesideSuccessor(fleet: StoredFleet, successor: Instance, former: Instance): Promise<void> {
+  let hasBegun = false
+  fleet.failStore(call => {
+    hasBegun ||= isRecordWrite(call)
+    return undefined
+  }, successor)
+  fleet.failStore(({ name }) => (hasBegun && name === RECORD ? { effectMs: 3000, answerMs: 3000 } : undefined), former)
+  await fleet.ends(() => fleet.writes.ensembles.length < 2 && 'no successor serves', 60_000, 1)
+  fleet.check('A20', !former.leads && 'the former leader has stopped too early')
+  keepWriting(fleet, [former])
+}
+
 async function replace(fleet: StoredFleet, former: readonly Instance[]): Promise<void> {
   const before = fleet.writes.confirmed
   await fleet.until('A20', () => fleet.writes.ensembles.length < 2 && 'no successor serves')
   fleet.check('A20', fleet.writes.confirmed < before + 3 && 'the former leader has confirmed too few writes')
+  await end(fleet, former)
+}
+
+async function end(fleet: StoredFleet, former: readonly Instance[]): Promise<void> {
   await fleet.pass(3000)
   for (const each of former) each.kill()
   fleet.heal()
@@ -45,7 +62,6 @@ async function cutOffSurvivor(fleet: StoredFleet): Promise<[survivor: Instance, 
   await fleet.pass(2 * BACKUP_MS)
   const [survivor, other] = fleet.followers
   const former = [fleet.leader, other!]
-  writeFromTheRecordOn(fleet, survivor!, fleet.leader)
   fleet.cutOff(survivor!)
   return [survivor!, former]
 }
@@ -68,9 +84,27 @@ export const falseReports: Story[] = [
     await replace(fleet, [former!])
   }),
   ...inBothStores('a survivor gives way to every confirmed write', async fleet => {
-    const [, former] = await cutOffSurvivor(fleet)
+    const [survivor, former] = await cutOffSurvivor(fleet)
+    writeFromTheRecordOn(fleet, survivor, former[0]!)
     reportFalsely(fleet, former)
     await replace(fleet, former)
+  }),
+  ...inBothStores('a leader confirms nothing beside the restored fleet', async fleet => {
+    const [former] = await fleet.begin(1)
+    fleet.application.isIdle = true
+    await fleet.pass(2 * BACKUP_MS)
+    const successor = fleet.prepare()
+    fleet.cutOff(former!)
+    reportFalsely(fleet, [former!])
+    successor.start()
+    await writeBesideSuccessor(fleet, successor, former!)
+    await end(fleet, [former!])
+  }),
+  ...inBothStores('a leader confirms nothing beside the survivor', async fleet => {
+    const [survivor, former] = await cutOffSurvivor(fleet)
+    reportFalsely(fleet, former)
+    await writeBesideSuccessor(fleet, survivor, former[0]!)
+    await end(fleet, former)
   }),
   {
     name: 'A20: a token may be a false report, so its recovery shuts out the former leader before it serves',

@@ -37,10 +37,16 @@ export const journal: Story[] = [
       store.maxBytes = SMALL_BYTES
       await fleet.begin(2)
       for (let crashes = 0; crashes < 5; crashes++) {
+        // A frame takes longer than the look at the index after it.
+        fleet.failStore(({ kind, name }) =>
+          kind === 'write' && name.startsWith('backup-') ? { effectMs: 10, answerMs: 11 } : undefined,
+        )
         keepWriting(fleet, fleet.wanted)
         await fleet.pass(fleet.random.between(200, 500))
         await fleet.ends(() => store.framesInFlight === 0 && 'no frame is in flight', 1000, 0.1)
+        await fleet.pass(fleet.random.between(0, 9))
         for (const each of fleet.wanted) each.kill()
+        fleet.heal()
         fleet.add(2)
         await fleet.settle('A20')
       }

@@ -41,6 +41,9 @@ export const uploads: Story[] = [
     name: 'A17: a tree of 1 MB with a write each second uploads less than 10 GB a month',
     async play(fleet) {
       const [zk, seconds] = [await beginWith(fleet, 1e6), 120]
+      // Once after the tree has grown, a second base makes the former backup hold the room for the next one.
+      await zk.create('/first', fleet.random.bytes(10_000))
+      await fleet.pass(3 * BACKUP_MS)
       const { write } = fleet.leader.machine.host!.store!.readings().calls!
       const before = { ...write }
       for (let second = 0; second < seconds; second++) {
@@ -68,11 +71,11 @@ export const uploads: Story[] = [
     async play(fleet) {
       fleet.store.maxBytes = 16_384
       const zk = await beginWith(fleet, 190_000)
-      // Until the former backup is about as large, a base is due sooner.
-      await zk.set('/large', fleet.random.bytes(200_000))
+      // Until the former backup has as many parts, a base is due sooner.
+      await zk.set('/large', fleet.random.bytes(193_000))
       await fleet.pass(BACKUP_MS)
       // These changes are almost as large as the base, so the next ones make a base the cheaper upload.
-      await zk.set('/large', fleet.random.bytes(190_000))
+      await zk.set('/large', fleet.random.bytes(187_000))
       await fleet.pass(BACKUP_MS)
       fleet.failStore(call => (isPartWrite(call) ? { effectMs: 1000, answerMs: 1000 } : undefined))
       const { length } = fleet.store.written
