@@ -61,6 +61,24 @@ export const wayOutStories: readonly ProgressStory[] = [
     },
   },
   {
+    name: `${ROW}: on a local disk, fast changes leave the room to a slow base`,
+    setting: { hasJournal: true },
+    mutants: [{ file: 'lib/fleet/store/uploads/uploader.ts', from: "plan !== 'inline' &&", to: 'false &&' }],
+    async play(fleet) {
+      const [{ store }, parts] = [fleet, 20]
+      Object.defineProperty(store, 'freeBytes', {
+        get: () => Math.min(parts, 3 + parts - store.objects.size) * VALUE_BYTES,
+      })
+      await beginImported(fleet, 1, parts)
+      // The first upload with a second part is the base.
+      let slowParts = 1
+      fleet.failStore(({ kind, name }) =>
+        kind === 'write' && name.endsWith('-1') && slowParts-- > 0 ? { effectMs: 2000, answerMs: 2001 } : undefined,
+      )
+      fleet.check(ROW, !(await rewrites(fleet, 24)) && 'a write waits')
+    },
+  },
+  {
     name: `${ROW}: deletes lead out although one write has taken all room`,
     mutants: [
       {
