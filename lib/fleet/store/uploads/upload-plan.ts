@@ -9,6 +9,8 @@ export interface UploadFacts {
   readonly bytes: number
   /** So many uploads must stay, because the leader does not know the changes after an earlier one. @default 1 */
   readonly keepsMin?: number
+  /** The inline changes that were sent since the last upload, if the store's requests cost nothing. @default 0 */
+  readonly resentBytes?: number
   /** False if answers wait, or the last base was too recent for this store. */
   readonly allowsBase: boolean
   readonly limits: { readonly maxBytes: number; readonly inlineBytesMax: number }
@@ -19,14 +21,17 @@ export type UploadPlan = 'inline' | 'base' | { readonly keeps: number }
 
 /** Inline changes are sent again with each write of the index. */
 const INLINE_BYTES = 4096
+/** After so many, an upload costs less time than to encode old changes again for each group. */
+const RESENT_BYTES = 32 * 1024
 /** Answers wait for a merge. It takes at most this share of the base, within these bounds. */
 const MERGED = { share: 1 / 16, min: 64 * 1024, max: 1024 * 1024 }
 /** Each upload makes the index larger, and a restore slower. */
 const UPLOADS_MAX = 32
 
-export function planUpload({ uploads, bytes, keepsMin = 1, allowsBase, limits }: UploadFacts): UploadPlan {
+export function planUpload(facts: UploadFacts): UploadPlan {
+  const { uploads, bytes, keepsMin = 1, resentBytes = 0, allowsBase, limits } = facts
   if (bytesOf(uploads) + bytes > totalBytesMax(uploads[0]!.bytes, limits.maxBytes)) return 'base'
-  if (bytes <= Math.min(INLINE_BYTES, limits.inlineBytesMax)) return 'inline'
+  if (bytes <= Math.min(INLINE_BYTES, limits.inlineBytesMax) && resentBytes < RESENT_BYTES) return 'inline'
   // Smaller changes must not wait for a base. It follows them (`isBaseDue`).
   if (allowsBase && bytes >= uploads[0]!.bytes) return 'base'
   // Uploads of a similar size merge, so a change is sent again only a logarithmic number of times.

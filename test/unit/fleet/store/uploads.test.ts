@@ -34,6 +34,7 @@ describe('planUpload', () => {
   const usual = { allowsBase: true, limits: { maxBytes: 64e6, inlineBytesMax: 128e3 } }
   const rows: [string, number[], number, UploadPlan, Partial<UploadFacts>?][] = [
     ['puts small changes into the index', [1e6], 500, 'inline'],
+    ['uploads small changes that were sent many times', [1e6], 500, { keeps: 1 }, { resentBytes: 40e3 }],
     ['keeps a larger upload', [1e6, 20e3], 5e3, { keeps: 2 }],
     ['merges uploads of a similar size', [1e6, 80e3, 10e3, 5e3], 5e3, { keeps: 2 }],
     ['merges no more than a store takes in time', [20e6, 800e3, 400e3], 400e3, { keeps: 2 }],
