@@ -202,8 +202,8 @@ export async function answered<R>(
   internals: ClientInternals,
   signal: AbortSignal | undefined,
   call: () => Promise<R>,
+  history = { unanswered: false },
 ): Promise<R> {
-  let unanswered = false
   for (let attempt = 0; ; attempt++) {
     const { session } = internals
     try {
@@ -211,11 +211,11 @@ export async function answered<R>(
       if (attempt > 0 && signal !== undefined) failures.delete(signal)
       return result
     } catch (error) {
+      history.unanswered ||= isUnknown(error)
       // An answer can report the expiry before the client has ended the session. Leases must abort first.
       if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === internals.session)
         await sleep(internals, session.timeoutMs, signal)
-      unanswered ||= isUnknown(error)
-      if (signal?.aborted === true) throw unanswered ? inDoubt(error) : error
+      if (signal?.aborted === true) throw history.unanswered ? inDoubt(error) : error
       if (!(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
       await backOffAfter(error, internals, attempt, signal)
     }
@@ -235,40 +235,25 @@ export async function untilDone<R>(
   signal: AbortSignal | undefined,
   attempt: () => Promise<R>,
 ): Promise<R> {
-  let unanswered = false
+  const history = { unanswered: false }
   try {
-    return await retryUntilDone(internals, signal, async () => {
+    for (let conflicts = 0; ;) {
+      const began = internals.clock.now()
       try {
-        return await attempt()
+        return await answered(internals, signal, attempt, history)
       } catch (error) {
-        unanswered ||= isUnknown(error)
-        throw error
+        if (hasCode(error, 'SESSION_EXPIRED')) {
+          await internals.nextSession({ signal })
+          continue
+        }
+        if (!hasCode(error, 'BAD_VERSION')) throw error
+        if (signal !== undefined) failures.set(signal, error)
       }
-    })
-  } catch (error) {
-    throw unanswered ? inDoubt(error) : error
-  }
-}
-
-async function retryUntilDone<R>(
-  internals: ClientInternals,
-  signal: AbortSignal | undefined,
-  attempt: () => Promise<R>,
-): Promise<R> {
-  for (let conflicts = 0; ;) {
-    const began = internals.clock.now()
-    try {
-      return await answered(internals, signal, attempt)
-    } catch (error) {
-      if (hasCode(error, 'SESSION_EXPIRED')) {
-        await internals.nextSession({ signal })
-        continue
-      }
-      if (!hasCode(error, 'BAD_VERSION')) throw error
-      if (signal !== undefined) failures.set(signal, error)
+      const longest = (internals.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
+      await sleep(internals, jitter(longest, internals.random), signal)
     }
-    const longest = (internals.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
-    await sleep(internals, jitter(longest, internals.random), signal)
+  } catch (error) {
+    throw history.unanswered ? inDoubt(error) : error
   }
 }
 
