@@ -57,6 +57,7 @@ export class LocalStates {
     const known = this.#starts.get(key)
     if (known !== undefined) return known
     const core = new PeerCore(initial(), at(now))
+    if (!Object.keys(core).some(name => name.startsWith('__'))) throw new Error('open-fields.mjs has had no effect')
     const step = this.#take(core, { kind: 'tick' }, { start: initial, before: undefined, now })
     this.#starts.set(key, step)
     return step

@@ -4,13 +4,12 @@
  * So describe-state.ts can distinguish two states of a core. The files of the library stay as they are.
  *   node --import tsx --import ./test/simulation/small-scope/open-fields.mjs …
  */
-import { register } from 'node:module'
-import { isMainThread } from 'node:worker_threads'
+import { registerHooks } from 'node:module'
 
-if (isMainThread) register(import.meta.url)
+registerHooks({ load })
 
-export async function load(url, context, nextLoad) {
-  const loaded = await nextLoad(url, context)
+function load(url, context, nextLoad) {
+  const loaded = nextLoad(url, context)
   if (!/\/lib\/core\/.*\.ts/.test(url) || loaded.source === undefined || loaded.source === null) return loaded
   // The compiled source has no blanks: `get#name()`.
   const text = typeof loaded.source === 'string' ? loaded.source : Buffer.from(loaded.source).toString()
