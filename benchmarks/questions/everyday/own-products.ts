@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
+import { freePorts } from '../../../lib/cli/bench/free-ports.js'
 import { settings, start } from '../../../lib/index.js'
 import { Lock, Queue } from '../../../lib/recipes/index.js'
-import { freePorts } from '../../../test/support/free-ports.js'
 import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.js'
 
 export const ownProducts = {
