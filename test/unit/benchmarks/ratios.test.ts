@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import type { Figure } from '../../../benchmarks/question.js'
 import { rowsOf } from '../../../benchmarks/report/comparisons.js'
@@ -128,6 +129,13 @@ describe('a page with places for figures', () => {
       const rows = on('24.1.0', '0.10.0', { ...report, rows: ['set', 'get'] })
       expect(versionsIn(filledPage(before, [rows]))).to.eql([OLD, OLD, NEW])
     })
+  })
+
+  it('has eight rows in the README, all of one question', () => {
+    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
+    const [, names, table] = /^<!-- summary: (.*) -->$([\s\S]*?)^<!-- end -->/m.exec(readme)!
+    expect(names!.split(' ').map(id => id.split('-')[0])).to.eql(Array(8).fill('members'))
+    expect(table!.match(/^\| \w/gm)).to.have.length(8)
   })
 
   it('keeps a program that the tests of the manual run', () => {
