@@ -115,7 +115,7 @@ export function describeFleet(name: string, trial: Trial): void {
       const { program } = stopped
       const slow = hasSlowRoute ? stopped.call('/slow', { method: 'POST' }) : undefined
       if (slow) await program.line(/^slow request has begun/)
-      const outcomes = await stopped.writeUntilRefused(() => program.signal('SIGTERM'))
+      const outcomes = await stopped.writeUntilRefused(() => program.signal('SIGTERM'), trial.resetsNewConnections)
       expect(outcomes.filter(each => each !== 200 && each !== 204)).to.deep.equal([])
       expect(await program.ended).to.deep.equal(endAtTerm)
       if (slow) {

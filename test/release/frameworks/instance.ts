@@ -58,19 +58,20 @@ export class Instance {
    * Keeps connections busy as a proxy does, and calls `busy` once each has had an answer.
    * Resolves with the status or the error of every request, except for the refused connections at the end.
    */
-  async writeUntilRefused(busy: () => void): Promise<unknown[]> {
+  async writeUntilRefused(busy: () => void, resetsNewConnections = false): Promise<unknown[]> {
     const outcomes: unknown[] = []
     let waiting = CONNECTIONS
     const caller = async (): Promise<void> => {
       const options = { method: 'PUT', agent: new Agent({ keepAlive: true }), headers: JSON_BODY }
       for (let count = 0; ; count++) {
-        const outcome = await new Promise(resolve =>
-          request(`${this.origin}/flags`, options, answer =>
+        const outcome = await new Promise(resolve => {
+          const sent = request(`${this.origin}/flags`, options, answer =>
             answer.resume().on('end', () => resolve(answer.statusCode)),
           )
-            .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
-            .end('{"newCheckout":true}'),
-        )
+          const isRefusal = (code: unknown) => resetsNewConnections && code === 'ECONNRESET' && !sent.reusedSocket
+          sent.on('error', ({ code }: NodeJS.ErrnoException) => resolve(isRefusal(code) ? 'ECONNREFUSED' : code))
+          sent.end('{"newCheckout":true}')
+        })
         if (outcome === 'ECONNREFUSED') return
         outcomes.push(outcome)
         if (count === 0 && --waiting === 0) busy()

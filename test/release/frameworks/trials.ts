@@ -24,6 +24,8 @@ export interface Trial {
   readonly prepare?: (project: string) => void
   /** The framework raises SIGTERM again once it has closed. Otherwise the exit code is 0. */
   readonly endsBySignal?: boolean
+  /** It makes clients reconnect while it stops. The close of its port then resets those that it has not accepted. */
+  readonly resetsNewConnections?: boolean
 }
 
 /** Next.js stays on this machine: no telemetry, and no request for security advisories or for its lock file. */
@@ -69,7 +71,7 @@ const next: Trial = {
 }
 
 export const trials: Readonly<Record<string, Trial>> = {
-  NestJS: { example: 'examples/nest-shop', command: ['dist/main.js'], endsBySignal: true },
+  NestJS: { example: 'examples/nest-shop', command: ['dist/main.js'], endsBySignal: true, resetsNewConnections: true },
   Fastify: { example: 'examples/fastify', command: ['dist/server.js'] },
   Express: { example: 'examples/express', command: ['server.js'] },
   'Express 4': { example: 'examples/express', command: ['server.js'], versions: { express: '4.22.3' } },
