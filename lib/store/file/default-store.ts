@@ -24,16 +24,16 @@ const SHARE =
   'For data of its own, give this one another VIVARIUM_ENSEMBLE, or VIVARIUM_DATA_DIR=:memory:'
 
 export async function inDefaultFolder(store: Store, url: string, fleets: FleetsOfHost): Promise<Store> {
-  const [whyGone, keepFiles] = [watchProject(url), fileKeeper(url)]
+  const [whyGone, keepFiles] = [await watchProject(url), fileKeeper(url)]
   const folder = new FolderProcesses(fileURLToPath(url), fleets)
-  const checkProject = (): void => {
-    const why = whyGone()
+  const checkProject = async (): Promise<void> => {
+    const why = await whyGone()
     if (why !== undefined) throw new Error(why)
   }
   const inProject = async <T>(call: () => Promise<T>): Promise<T> => {
-    checkProject()
+    await checkProject()
     const result = await call()
-    checkProject()
+    await checkProject()
     return result
   }
   await keepFiles()
