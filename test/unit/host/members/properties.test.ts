@@ -90,10 +90,13 @@ describe('autopilot, in any situation', function () {
       }
     }))
 
-  it('keeps weights and groups', () => {
+  it('keeps weights and groups', async () => {
     const shares = (situation: Situation) =>
       votersIn(situation).flatMap(({ weight, group }) => (group === undefined ? [] : [`${weight} in ${group}`]))
-    forEachStep((before, next) => expect(shares(next)).to.have.members(shares(before)), situations({ leaves: false }))
+    await forEachStep(
+      (before, next) => expect(shares(next)).to.have.members(shares(before)),
+      situations({ leaves: false }),
+    )
   })
 
   it('does nothing under a new leader', () =>
