@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
 import { Replica } from '../../../../lib/core/replica.js'
-import { baseBytes, changesBytes, mergeLayers } from '../../../../lib/fleet/store/uploads/backup-layers.js'
+import { baseBytes, changesBytes, mergeLayers, pathsIn } from '../../../../lib/fleet/store/uploads/backup-layers.js'
 import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.js'
 import { planRound, type RoundFacts, type RoundPlan } from '../../../../lib/fleet/store/uploads/round-plan.js'
 import {
@@ -124,6 +124,31 @@ describe('a base and its changes', () => {
     for (const path of ['/held', '/held']) write(path)
     paths.lead()
     expect([...paths.capture(zxid(1, 4)).znodes].map(([path]) => path)).to.have.members(['/', '/held'])
+  })
+
+  it('A17: add up if a new leader replaces the last changes of its predecessor, and knows only their paths', async () => {
+    for (const path of ['/kept', '/gone', '/back']) write(path)
+    const [first, after] = [await base(), replica.zxid]
+    for (const path of ['/new', '/gone', '/back']) write(path)
+    write('/kept', 'setData')
+    const [inline, until] = [changes(after), replica.zxid]
+    paths = new ChangedPaths(replica, () => {})
+    paths.lead()
+    for (const path of ['/back', '/back', '/later']) write(path)
+    expect(paths.knows(after)).to.equal(false)
+    paths.inherit(after, until, pathsIn(inline))
+    expect(paths.knows(after)).to.equal(true)
+    await verify(first, changes(after))
+  })
+
+  it('inherit nothing if the new leader lacks changes after those of its predecessor', () => {
+    const after = replica.zxid
+    write('/inline')
+    const until = replica.zxid
+    write('/unseen')
+    paths = new ChangedPaths(replica, () => {})
+    paths.inherit(after, until, ['/inline'])
+    expect(paths.knows(after)).to.equal(false)
   })
 
   it('keep a znode that goes while a base is captured', async () => {

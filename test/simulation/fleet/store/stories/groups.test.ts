@@ -85,8 +85,8 @@ const stories: StoryWithMutant[] = [
             this.paths.forgetUntil({ ...this.paths.replica.zxid, counter: 2 ** 31 })
           }
         }),
-      'the inline changes are not adopted': () =>
-        replaceMethod(StoredBackups.prototype, 'adopt', () => async () => undefined),
+      'the paths of the inline changes are not read': () =>
+        replaceMethod(StoredBackups.prototype, 'inlineChanges', () => () => undefined),
     },
   },
   {
@@ -94,6 +94,8 @@ const stories: StoryWithMutant[] = [
     async play(fleet) {
       const zk = await beginLarge(fleet, 1)
       await zk.create('/large-10/held', undefined, { ephemeral: true })
+      // The paths of inline changes are uploaded again in any case.
+      await zk.create('/uploaded', fleet.random.bytes(5000))
       await zk.create('/last')
       await firstWriteAddsToBase(fleet, async () => {
         fleet.trouble('a crash')
