@@ -72,7 +72,11 @@ export class EndedProcesses extends StoreTask {
       ({ id }) => linked.has(id) && (liveness.get(id)?.silentMs ?? 0) < askAfterMs,
     )
     const present = new Set([store.process, ...heard.map(({ process }) => process)])
-    const absenceOf = (process: string) => this.#absent.get(process) ?? { questions: 0, dueAt: now, hasEnded: false }
+    const listed = new Set(host.core.status.list.members.map(({ process }) => process))
+    // A leader that has left may have a session without leases. A question about it would delay the next one's start.
+    const hasLeft = (process: string) => !listed.has(process) && host.departure?.released.has(process)
+    const absenceOf = (process: string) =>
+      this.#absent.get(process) ?? { questions: 0, dueAt: now + (hasLeft(process) ? END_CHECK_MS : 0), hasEnded: false }
     this.#absent = new Map(processes.filter(each => !present.has(each)).map(each => [each, absenceOf(each)]))
   }
 

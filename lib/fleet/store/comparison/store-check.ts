@@ -22,6 +22,8 @@ import { type Comparison, compareStores, isInDoubtAfter, isSame, votersWithStore
 const COMPARE_MS = 10_000
 /** The same while its members have different stores. */
 const MIXED_COMPARE_MS = 2000
+/** A comparison opens a connection to each voter, so it does not run beside an election or a change of voters. */
+const AFTER_CHANGE_MS = 1000
 /** A true successor must end this ensemble soon, also while the store is down. */
 const SUCCESSOR_COMPARE_MS = 2000
 
@@ -31,6 +33,10 @@ export class StoreCheck extends StoreTask {
   /** The bootstrap id of an ensemble that was restored from a copy of the store. */
   #restoredElsewhere: string | undefined
   #hasServed = false
+  /** The trigger of the last round. */
+  #seen: string | undefined
+  /** A comparison has been put off until then. Further changes do not put it off again. */
+  #dueAt: number | undefined
   #isRemembered = false
   #logged: string | undefined
 
@@ -82,7 +88,13 @@ export class StoreCheck extends StoreTask {
     const { host, options, store, self } = this.context
     const { serving, role, appliedList } = host.core.status
     const pauseMs = () => (this.warning ? MIXED_COMPARE_MS : COMPARE_MS) * Math.max(1, appliedList.members.length - 1)
+    const hasChanged = this.#seen !== this.trigger
+    this.#seen = this.trigger
     if (!serving || this.context.signal.aborted) return pauseMs()
+    if (hasChanged && this.#hasServed) this.#dueAt ??= options.clock.now() + AFTER_CHANGE_MS
+    const waitMs = (this.#dueAt ?? 0) - options.clock.now()
+    if (waitMs > 0 && this.warning === undefined) return waitMs
+    this.#dueAt = undefined
     // A standby has just compared its store when it opened.
     const isDue = role === 'following' || (role !== 'leading' && this.#hasServed)
     this.#hasServed = true

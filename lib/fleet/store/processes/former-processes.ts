@@ -32,7 +32,9 @@ export class FormerProcesses {
   async askPlatform(record: FleetRecord | undefined, signal: AbortSignal): Promise<void> {
     const { host, store, options } = this.#context
     const listed = new Set(entriesIn(host.core.status.list).map(({ incarnation }) => incarnation))
-    const former = (record?.processes ?? []).filter(({ incarnation }) => !listed.has(incarnation))
+    const former = (record?.processes ?? []).filter(
+      ({ incarnation, process }) => !listed.has(incarnation) && !host.departure?.released.has(process),
+    )
     const states = await Promise.all(former.map(each => store.stateOf(partsOf(each.process).id, signal)))
     const now = options.clock.now()
     const before = this.#absentSince
