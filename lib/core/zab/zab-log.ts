@@ -24,10 +24,10 @@ import {
 } from '../../model/zxid.js'
 
 /**
- * The number of applied proposals kept in memory for learners that lag slightly. With many more, V8 promotes all
- * proposals to the old generation, where they cost more to collect.
+ * The number of applied proposals kept in memory for learners that lag slightly. Once a collection has found 100 alive,
+ * V8 may allocate all proposals in the old generation, where they keep their data until a full collection.
  */
-const TAIL_USUAL = 64
+const TAIL_USUAL = 32
 const TAIL_BYTES_USUAL = 1024 * 1024
 /** Limits of the tail while a learner catches up, or this peer's disk is behind. */
 const TAIL_MAX = 1024
@@ -53,15 +53,14 @@ export class ZabLog {
   #durable: Zxid
   #committed: Zxid
   #applied: Zxid
-  /** Entries before and after `applied`, contiguous up to `last`. The first `#head` of them are dropped. */
+  /** Entries before and after `applied`, contiguous up to `last`. The first `#head` slots are empty. */
   #tail: Proposal[]
   #head = 0
   /** The state to restore if the snapshot in progress is aborted. */
   #before: LogState | undefined
   #installing: OperationNumber | undefined
-  /** Bytes of the applied entries that are kept, and of the dropped entries that the array still holds. */
+  /** Bytes of the applied entries that are kept. */
   #tailBytes = 0
-  #droppedBytes = 0
   /** Index in #tail of the first entry that is not applied. */
   #next: number
   #lists: DynamicConfig[]
@@ -169,17 +168,13 @@ export class ZabLog {
     const keptBytes = this.keepsLongTail ? TAIL_BYTES_MAX : TAIL_BYTES_USUAL
     const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
     while ((this.#next - this.#head > kept || this.#tailBytes > keptBytes) && this.#mayEvict) {
-      const bytes = bytesOf(this.#tail[this.#head]!.txn)
-      this.#tailBytes -= bytes
-      this.#droppedBytes += bytes
-      this.#head += 1
-      if (2 * this.#head >= this.#tail.length || this.#droppedBytes > keptBytes) {
-        this.#tail = this.#tail.slice(this.#head)
-        this.#next -= this.#head
-        this.#head = 0
-        this.#droppedBytes = 0
-      }
+      this.#tailBytes -= bytesOf(this.#tail[this.#head]!.txn)
+      this.#tail[this.#head++] = undefined!
     }
+    if (2 * this.#head < this.#tail.length) return
+    this.#tail = this.#tail.slice(this.#head)
+    this.#next -= this.#head
+    this.#head = 0
   }
 
   /** Proposals that are logged or being logged, and not applied. */
@@ -279,7 +274,6 @@ export class ZabLog {
     this.#head = 0
     this.#next = 0
     this.#tailBytes = 0
-    this.#droppedBytes = 0
   }
 
   /** The disk has purged the log up to `base`. Also trims the log that an aborted snapshot would restore. */

@@ -121,7 +121,7 @@ describe('history of a peer', () => {
       return kept
     }
     expect(keeps(3000, 10)).to.equal(1024)
-    expect(keeps(3000, 10, false)).to.equal(64)
+    expect(keeps(3000, 10, false)).to.equal(32)
     expect(keeps(64, 1024 * 1024)).to.equal(16)
   })
 
