@@ -27,10 +27,10 @@ interface Spawned extends WorkerPorts {
 }
 
 /**
- * On a large machine, Node.js 24 grows a worker's young generation to 192 MiB under any steady load. A smaller one than
- * this costs CPU time when many requests are in flight. The flag `--max-semi-space-size` overrides the size.
+ * On a large machine, V8 grows a worker's young generation to its limit under any steady load. Half of this size costs
+ * CPU time when many requests are in flight. The flag `--max-semi-space-size` overrides the size.
  */
-const YOUNG_GENERATION_MIB = 48
+const YOUNG_GENERATION_MIB = 24
 /** Up to this much memory, V8 chooses the size. It takes 3 MiB in a container of up to 512 MiB. */
 const SMALL_MEMORY_BYTES = 2 * 2 ** 30
 /** One scavenge must not promote more than a small heap has left when the peer begins to refuse writes (D12). */

@@ -15,11 +15,11 @@ describe("the young generation of a peer's thread", () => {
   it('D12: is small beside a small old generation', () => {
     const young = (...flags: string[]) => heapLimits(0, 64 * GIB, flags).maxYoungGenerationSizeMb
     expect(young('--max_old_space_size=64')).to.equal(6)
-    expect(young('--max-old-space-size=64', '--max-old-space-size=512')).to.equal(48)
+    expect(young('--max-old-space-size=64', '--max-old-space-size=512')).to.equal(24)
   })
 
   it('is limited on a large machine', () => {
     for (const containerBytes of [undefined, 0, 8 * GIB])
-      expect(heapLimits(containerBytes, 64 * GIB, [])).to.eql({ maxYoungGenerationSizeMb: 48 })
+      expect(heapLimits(containerBytes, 64 * GIB, [])).to.eql({ maxYoungGenerationSizeMb: 24 })
   })
 })
