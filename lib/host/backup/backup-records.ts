@@ -41,6 +41,11 @@ export type BackupRecord =
 const kinds = ['head', 'znodes', 'end', 'failure'] as const
 
 export function encodeBackupRecord(record: BackupRecord): Uint8Array {
+  return Buffer.concat(backupRecordParts(record))
+}
+
+/** The same bytes, without a copy of the record's chunk. */
+export function backupRecordParts(record: BackupRecord): readonly Uint8Array[] {
   const writer = new CborWriter(256)
   writer.begin()
   writeChoice(writer, kinds, record.kind)
@@ -51,7 +56,7 @@ export function encodeBackupRecord(record: BackupRecord): Uint8Array {
       writer.uint53(record.takenAt)
       break
     case 'znodes':
-      writer.bytes(record.chunk)
+      writer.lastBytes(record.chunk)
       break
     case 'end':
       writer.bool(record.digest.system !== undefined)
@@ -61,7 +66,7 @@ export function encodeBackupRecord(record: BackupRecord): Uint8Array {
       writeChoice(writer, failureCodes, record.code)
       writer.text(record.why)
   }
-  return writer.finish()
+  return writer.finishParts()
 }
 
 /** Throws BACKUP_DAMAGED. */
