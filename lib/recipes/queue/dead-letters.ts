@@ -48,13 +48,18 @@ export async function readLetters<T>(
     const some = ids.slice(first, first + LETTERS_AT_ONCE)
     const reasonReads = some.map(id => op.get(layout.letter(id)))
     const valueReads = some.map(id => op.get(layout.entry(id)))
-    const [reasons, items, values] = await runStep(signal =>
-      Promise.all([
-        answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
-        answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
-        answered(internals, signal, () => zk.withCodec(itemCodec).multiRead(valueReads, { signal })),
-      ]),
-    )
+    const read = async (signal: AbortSignal) => {
+      const [reasons, values] = await Promise.all([
+        zk.withCodec(json).multiRead(reasonReads, { signal }),
+        zk.withCodec(itemCodec).multiRead(valueReads, { signal }),
+      ])
+      // A value that cannot be read comes without its Stat.
+      const stats = values.map((value, at) =>
+        value instanceof ZooKeeperError ? zk.exists(layout.entry(some[at]!), { signal }) : value.stat,
+      )
+      return [reasons, await Promise.all(stats), values] as const
+    }
+    const [reasons, items, values] = await runStep(signal => answered(internals, signal, () => read(signal)))
     for (const [index, id] of some.entries()) {
       const why = reasons[index]!
       const item = items[index]
