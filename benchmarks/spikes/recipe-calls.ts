@@ -1,0 +1,176 @@
+/**
+ * The time of the calls of queues, counters, topics, maps and folders, on each kind of member and over `connect()`.
+ * Each runs at two sizes. The figures are µs for one item, so a cost that grows faster than the work shows as a rise.
+ *
+ *   npm run build && node dist/benchmarks/spikes/recipe-calls.js [CALL...]
+ */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { type Client, connect, json, op, Peer, sharedMap, start, syncFolder } from 'vivarium'
+import { Counter, IdAllocator, Queue, Topic } from 'vivarium/recipes'
+import * as z from 'zod'
+import { startPostgres } from '../ensembles/postgres.js'
+import { endAllAtExit, removeFolder, temporaryFolder } from '../processes.js'
+
+/** Prepares `count` items below the path, and resolves with the work that is timed. */
+type Call = (zk: Client<unknown>, path: string, count: number) => Promise<() => Promise<unknown>>
+
+/** The first only warms up. */
+const SIZES = [300, 300, 3000]
+const IN_FLIGHT = 16
+const schema = z.object({ to: z.string(), text: z.string() })
+const mail = (n: number) => ({ to: `user-${n}@example.org`, text: `${Math.random()}`.padEnd(80, '.') })
+
+async function repeat(count: number, call: (n: number) => Promise<unknown>): Promise<void> {
+  let next = 0
+  const lane = async (): Promise<void> => {
+    while (next < count) await call(next++)
+  }
+  await Promise.all(Array.from({ length: IN_FLIGHT }, lane))
+}
+
+async function filled(zk: Client<unknown>, path: string, count: number) {
+  const queue = new Queue(zk, path, { schema })
+  await repeat(count, n => queue.put(mail(n), { key: `${n}` }))
+  return queue
+}
+
+async function withDead(zk: Client<unknown>, path: string, count: number) {
+  const queue = await filled(zk, path, count)
+  await repeat(count, async () => (await queue.take()).fail('refused'))
+  return queue
+}
+
+async function withChildren(zk: Client<unknown>, path: string, count: number): Promise<void> {
+  await zk.create(path, undefined, { parents: true })
+  await repeat(count, n => zk.create(`${path}/${n}`, mail(n)))
+}
+
+const calls: Record<string, Call> = {
+  set: async (zk, path, count) => () => repeat(count, n => zk.set(`${path}-${n % 64}`, mail(n), { upsert: true })),
+  put: async (zk, path, count) => {
+    const queue = new Queue(zk, path, { schema })
+    return () => repeat(count, n => queue.put(mail(n)))
+  },
+  putAll: async (zk, path, count) => {
+    const queue = new Queue(zk, path, { schema })
+    return () => repeat(count / 100, () => queue.putAll(Array.from({ length: 100 }, (_, n) => mail(n))))
+  },
+  done: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => repeat(count, async n => (await queue.take()).done([op.create(`${path}-result-${n}`, mail(n))]))
+  },
+  retry: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => repeat(count, async () => (await queue.take()).retry({ delay: 600_000 }))
+  },
+  postpone: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => repeat(count, async () => (await queue.take()).postpone(600_000))
+  },
+  cancel: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => repeat(count, n => queue.cancel(`${n}`))
+  },
+  'cancel-nothing': async (zk, path, count) => {
+    const queue = await filled(zk, path, 1)
+    return () => repeat(count, n => queue.cancel(`missing-${n}`))
+  },
+  purge: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => queue.purge()
+  },
+  dead: async (zk, path, count) => {
+    const queue = await withDead(zk, path, count)
+    return () => queue.dead()
+  },
+  putBackAll: async (zk, path, count) => {
+    const queue = await withDead(zk, path, count)
+    return () => queue.putBackAll()
+  },
+  discardAll: async (zk, path, count) => {
+    const queue = await withDead(zk, path, count)
+    return () => queue.discardAll()
+  },
+  add: async (zk, path, count) => {
+    const counter = new Counter(zk, path)
+    return () => repeat(count, () => counter.add())
+  },
+  next: async (zk, path, count) => {
+    const ids = new IdAllocator(zk, path)
+    return () => repeat(count, () => ids.next())
+  },
+  publish: async (zk, path, count) => {
+    const topic = new Topic(zk, path)
+    return () => repeat(count, n => topic.publish(mail(n)))
+  },
+  'set-with-ttl': async (zk, path, count) => {
+    const map = await sharedMap(zk, path, { ttl: 600_000 })
+    return () => repeat(count, n => map.set(`${n}`, mail(n))).then(() => map.close())
+  },
+  'open-with-ttl': async (zk, path, count) => {
+    await withChildren(zk, path, count)
+    return async () => (await sharedMap(zk, path, { ttl: 600_000 })).close()
+  },
+  delete: async (zk, path, count) => {
+    await withChildren(zk, path, count)
+    return () => zk.delete(path, { recursive: true })
+  },
+  syncFolder: async (zk, path, count) => {
+    const files = join(folder, `files-${Math.random()}`)
+    await mkdir(files)
+    await repeat(count, n => writeFile(join(files, `${n}.yaml`), `to: user-${n} # a comment\n`))
+    return () => syncFolder(zk, files, path, { once: true })
+  },
+}
+
+const rows: Record<string, Record<string, string>> = {}
+
+async function measure(place: string, zk: Client<unknown>): Promise<void> {
+  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(calls)) {
+    const figures: number[] = []
+    for (const [round, count] of SIZES.entries()) {
+      const work = await calls[name]!(zk, `/${place}/${name}-${round}`, count)
+      const began = performance.now()
+      await work()
+      figures.push(Math.round((1000 * (performance.now() - began)) / count))
+    }
+    await zk.delete(`/${place}`, { recursive: true })
+    await zk.create(`/${place}`)
+    rows[name] = { ...rows[name], [place]: figures.slice(1).join(' → ') }
+  }
+}
+
+async function onMember(store: string, clients: Record<string, (member: Client<unknown>) => Promise<Client<unknown>>>) {
+  const variables = { VIVARIUM_STORE: store, VIVARIUM_SECRET: secret, VIVARIUM_ADDRESS: '127.0.0.1' }
+  const member = await start({ env: { ...variables, VIVARIUM_LOG_LEVEL: 'error' }, wait: true })
+  for (const [place, open] of Object.entries(clients)) {
+    const zk = await open(member)
+    await zk.create(`/${place}`)
+    await measure(place, zk)
+    if (zk !== member) await zk.close()
+  }
+  await member.close()
+}
+
+endAllAtExit()
+const [folder, secret] = [await temporaryFolder(), 'only for this measurement']
+const peer = await Peer.open({ id: 1, dataDir: join(folder, 'data') })
+const embedded = await peer.client({ codec: json })
+await embedded.create('/LevelDB')
+await measure('LevelDB', embedded)
+await peer.close()
+
+const store = pathToFileURL(join(folder, 'store')).href
+await onMember(store, { file: async member => member, connect: () => connect(store, { secret, codec: json }) })
+
+const postgres = await startPostgres()
+if (typeof postgres === 'string') console.log(`PostgreSQL is ${postgres}`)
+else {
+  await onMember(postgres.url, { PostgreSQL: async member => member })
+  await postgres[Symbol.asyncDispose]()
+}
+await removeFolder(folder)
+console.log(`µs for one item, among ${SIZES[1]} → ${SIZES[2]}, with ${IN_FLIGHT} calls in flight`)
+console.table(rows)
