@@ -5,6 +5,7 @@ import path from 'node:path'
 import { expect } from 'chai'
 import type { PeerId } from '../../../../lib/index.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { FileStore } from '../../../../lib/store/file/file-store.js'
 import { testFolder } from '../../../support/temporary-folders.js'
 
 describe('a data directory', () => {
@@ -119,6 +120,7 @@ describe('a data directory', () => {
     Object.assign(fs.promises, { statfs: async () => volume })
     syncBuiltinESMExports()
     expect([await storage!.freeBytes(), await storage!.volumeBytes()]).to.eql([40_960, 409_600])
+    expect(await new FileStore(dataDir).inPlace.freeBytes()).to.equal(40_960)
   })
 
   it("follows a write of LevelDB by a sync of Node.js on macOS, and fails if the drive's cache is not written", async () => {
