@@ -67,10 +67,15 @@ export class PostgresServer {
     return (await this.#run('psql', ...this.#asAdmin, '-d', database, '-Atc', text)).trim()
   }
 
+  /** The database `shop`, as statements. */
+  dump(): Promise<string> {
+    return this.#run('pg_dump', ...this.#asAdmin, 'shop')
+  }
+
   /** As `pg_dump` does it for another environment. */
-  async copyTo(database: string): Promise<void> {
+  async copyTo(database: string, dump?: string): Promise<void> {
     await this.sql(`create database ${database} owner app`)
-    await this.#run('pg_dump', ...this.#asAdmin, '-f', 'dump', 'shop')
+    writeFileSync(join(this.folder, 'dump'), dump ?? (await this.dump()))
     await this.#run('psql', ...this.#asAdmin, '-f', 'dump', database)
   }
 
