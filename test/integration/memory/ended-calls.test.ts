@@ -3,66 +3,22 @@
  * anything that waits for a full collection costs a busy process many times its size.
  */
 import assert from 'node:assert/strict'
-import { type Client, Peer } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { MemoryStore } from '../../../lib/store/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { collectGarbage, collectYoungGarbage } from './garbage.js'
-
-const CALLS = 20
-const ROUNDS = 9
-/** Far more than all other buffers that a call leaves. */
-const BALLAST_BYTES = 256 * 1024
-
-/**
- * Of the calls of the median round, how many outlive two collections of the young generation. A WeakRef would keep its
- * target through those, so it counts by ballast.
- * @param call resolves with an object that only the call refers to
- */
-async function countKept(call: (number: number) => Promise<object>): Promise<number> {
-  const round = async (): Promise<void> => {
-    for (const each of await Promise.all(Array.from({ length: CALLS }, (_, at) => call(at))))
-      Object.assign(each, { ballast: new ArrayBuffer(BALLAST_BYTES) })
-  }
-  await round()
-  // The client and its collections are old from here on.
-  await collectGarbage()
-  const counts: number[] = []
-  while (counts.length < ROUNDS) {
-    const before = process.memoryUsage().arrayBuffers
-    await round()
-    await collectYoungGarbage()
-    counts.push(Math.max(0, Math.round((process.memoryUsage().arrayBuffers - before) / BALLAST_BYTES)))
-  }
-  return counts.sort((one, other) => one - other)[ROUNDS >> 1]!
-}
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { FROM_SOURCES } from '../../support/children.js'
 
 describe('a call that has ended', () => {
-  let peer: Peer
-  let zk: Client
+  let kept: { writes: number; leases: number }
 
-  before(async () => {
-    const transport = tcp({ host: '127.0.0.1', port: 0, secret: 'the secret of this test' })
-    peer = await Peer.open({ store: new MemoryStore().open(), transport, dataDir: ':memory:', bootstrap: 'single' })
-    zk = await peer.client()
-  })
-  after(() => peer.close())
-
-  it('is freed after its wait for the store', async () => {
-    const kept = await countKept(async at => {
-      const { signal } = new AbortController()
-      await zk.set(`/${at}`, undefined, { upsert: true, signal })
-      return signal
-    })
-    assert.equal(kept, 0)
+  // In a new process: after another test has had hundreds of calls waiting, V8 allocates calls in its old generation.
+  before(async function () {
+    this.timeout(60_000)
+    const program = join(import.meta.dirname, 'count-ended-calls.ts')
+    kept = JSON.parse((await promisify(execFile)(process.execPath, [...FROM_SOURCES, program])).stdout)
   })
 
-  it('is freed after its lock', async () => {
-    const kept = await countKept(async at => {
-      const lease = await new Lock(zk, `/locks/${at}`).acquire()
-      await lease.release()
-      return lease
-    })
-    assert.equal(kept, 0)
-  })
+  it('is freed after its wait for the store', () => assert.equal(kept.writes, 0))
+
+  it('is freed after its lock', () => assert.equal(kept.leases, 0))
 })

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import { collectGarbage } from '../../integration/memory/garbage.js'
 import { proposal } from '../../unit/core/zab/zab-world.js'
-import { collectGarbage } from './garbage.js'
 
 describe('the log of a busy peer', () => {
   it('keeps no applied proposal alive beside its tail', async () => {
