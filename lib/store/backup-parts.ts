@@ -82,8 +82,8 @@ export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerat
  */
 export function deflated(input: Uint8Array, deflate: (input: Uint8Array, options: ZlibOptions) => Buffer): Buffer {
   const windowBits = Math.min(15, Math.max(10, Math.ceil(Math.log2(2 * input.length))))
-  // One buffer takes all output. A small one is a piece of the pool, and stays there.
-  const chunkSize = input.length + (input.length >>> 3) + 64
+  // One buffer takes all output. A smaller one would be a piece of Node's pool, and keep that whole.
+  const chunkSize = Math.max(Buffer.poolSize >>> 1, input.length + (input.length >>> 3) + 64)
   const output = deflate(input, { windowBits, memLevel: windowBits - 7, chunkSize })
   const memory = output.buffer as ArrayBuffer
   if (memory.byteLength !== chunkSize) return output

@@ -44,19 +44,8 @@ describe('the compression of a backup', () => {
     expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 20].map(kibFor)).to.deep.equal([8, 8, 8, 16, 32, 256, 256])
   })
 
-  it('asks for an output buffer of about the size of a small input', () => {
-    for (const size of [0, 100, 10 * KIB]) {
-      const input = noise(size)
-      const result = deflated(input, (_, options) => {
-        expect(options.chunkSize).to.be.within(64, 1.2 * size + 64)
-        return deflateSync(input, options)
-      })
-      expect(inflateSync(result).equals(input)).to.equal(true)
-    }
-  })
-
   it("takes the memory of zlib's output, which would wait for a full garbage collection", () => {
-    for (const size of [Buffer.poolSize / 2, 128 * KIB, 1000 * KIB]) {
+    for (const size of [0, 100, 10 * KIB, Buffer.poolSize / 2, 128 * KIB, 1000 * KIB]) {
       const input = noise(size)
       let output: Buffer | undefined
       const result = deflated(input, (...given) => (output = deflateSync(...given)))
