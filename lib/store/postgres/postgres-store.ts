@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { Socket } from 'node:net'
+import { promisify } from 'node:util'
 import { reasonIn } from '../../model/errors.js'
 import { systemClock } from '../../platform/clock.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
@@ -130,7 +131,8 @@ export class PostgresStore implements Store {
     signal.throwIfAborted()
     const unlisten = onAbort(signal, () => release(true))
     try {
-      const result = await client.query(sql, values)
+      // The driver's own promise keeps the values and the result until a full garbage collection.
+      const result = await promisify(client.query).call(client, sql, values)
       if (result.rows[0]?.replica === 'true') throw Object.assign(new Error('it is a replica'), { code: READ_ONLY })
       release(false)
       return result

@@ -93,8 +93,14 @@ export class PostgresServer {
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     const { pid } = this.#primary!
     process.kill(pid!, signal)
-    for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [])
-      process.kill(Number(child), signal)
+    for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []) {
+      try {
+        process.kill(Number(child), signal)
+      } catch (error) {
+        // The process of a closed connection has just ended.
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+      }
+    }
   }
 
   /** Starts a replica that gets no later commit. Resolves with the failover, which gives it the primary's address. */
