@@ -18,9 +18,12 @@ export class FormerProcesses {
   }
 
   get withoutLeases(): ReadonlySet<string> {
-    const reported = [...(this.#context.host.departure?.released ?? [])]
-    // Processes without an id share one name.
-    return new Set([...this.#ended, ...reported.filter(process => partsOf(process).id !== '')])
+    return new Set([...this.#ended, ...this.#reported])
+  }
+
+  /** Processes without an id share one name, so their reports do not count. */
+  get #reported(): string[] {
+    return [...(this.#context.host.departure?.released ?? [])].filter(process => partsOf(process).id !== '')
   }
 
   /** A process may have returned under another leader. */
@@ -32,8 +35,9 @@ export class FormerProcesses {
   async askPlatform(record: FleetRecord | undefined, signal: AbortSignal): Promise<void> {
     const { host, store, options } = this.#context
     const listed = new Set(entriesIn(host.core.status.list).map(({ incarnation }) => incarnation))
+    const reported = new Set(this.#reported)
     const former = (record?.processes ?? []).filter(
-      ({ incarnation, process }) => !listed.has(incarnation) && !host.departure?.released.has(process),
+      ({ incarnation, process }) => !listed.has(incarnation) && !reported.has(process),
     )
     const states = await Promise.all(former.map(each => store.stateOf(partsOf(each.process).id, signal)))
     const now = options.clock.now()

@@ -1,8 +1,12 @@
 /** Writes pause from the stop of a leader until its successor has stored one. Each call to the store adds to that. */
 import { expect } from 'chai'
+import { decodeRecord } from '../../../../../lib/fleet/store/record.js'
+import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
+import { decrypt } from '../../../../../lib/store/object-cipher.js'
+import { SECRET } from '../instance.js'
 import { storeRun } from '../store-run.js'
 import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import type { Call } from '../virtual-store.js'
+import { type Call, RECORD } from '../virtual-store.js'
 
 const isComparison = ({ name }: Call) => name.startsWith('nonce')
 const isQuestion = ({ kind }: Call) => kind === 'stateOf'
@@ -57,4 +61,24 @@ describe('a step of a rollout', function () {
       expect([before.some(isComparison), after.some(isComparison)]).to.eql([false, true])
     })
   }
+
+  it('leaves no former member in the record if the processes have no ids', async () => {
+    let listed = 0
+    const play = async (fleet: StoredFleet) => {
+      // Only a member without a lease reports their end.
+      fleet.application.hold = () => new Promise(() => {})
+      await fleet.begin(3)
+      fleet.application.isIdle = true
+      for (const follower of fleet.followers) {
+        fleet.add(1)
+        await fleet.pass(5000)
+        await fleet.stop([follower])
+      }
+      await fleet.pass(120_000)
+      const object = decrypt(RECORD, fleet.store.objects.get(RECORD)!.data, storeKeysOf([SECRET]), [])
+      if (object.kind === 'intact') listed = decodeRecord(object.data)!.processes.length
+    }
+    const { violation } = await storeRun({ name: 'no ids', setting: { proof: 'none', storeLeaseMs: 20_000 }, play }, 1)
+    expect([violation?.message, listed]).to.eql([undefined, 3])
+  })
 })
