@@ -136,7 +136,7 @@ describe('a base and its changes', () => {
     paths.lead()
     for (const path of ['/back', '/back', '/later']) write(path)
     expect(paths.knows(after)).to.equal(false)
-    paths.inherit(after, until, pathsIn(inline))
+    paths.inherit(after, until, [...pathsIn(inline)])
     expect(paths.knows(after)).to.equal(true)
     await verify(first, changes(after))
   })
