@@ -89,6 +89,12 @@ describe('the option peer.store of start', () => {
       expect(member({}, url).tcp).to.deep.equal(member({ VIVARIUM_STORE: url }).tcp)
   })
 
+  it('gets a warning if it overrides another VIVARIUM_STORE', () => {
+    const warningsBeside = (store: string) => new Variables({ VIVARIUM_STORE: 's3://bucket/shop' }, store).warnings
+    expect(warningsBeside('s3://bucket/old').join()).to.include('peer.store overrides VIVARIUM_STORE')
+    expect(warningsBeside('s3://bucket/shop')).to.deep.equal([])
+  })
+
   it('has no effect beside VIVARIUM_CONNECT', () => {
     const variables = new Variables({ VIVARIUM_CONNECT: 'shop:2181' }, 's3://bucket/shop')
     variables.checkMode()
