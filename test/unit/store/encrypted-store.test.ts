@@ -116,4 +116,14 @@ describe('EncryptedStore', () => {
     expect((await late)[0]!.message).to.include('no answer within 5000 ms')
     expect([signals.every(each => each.aborted), clock.pending]).to.eql([true, 0])
   })
+
+  it('closes an object that opens after its call was aborted', async () => {
+    const [opening, closed, stop] = [Promise.withResolvers(), Promise.withResolvers<void>(), new AbortController()]
+    const store = encrypted({ ...raw, inPlace: { open: () => opening.promise } as never })
+    const aborted = refused(store.openInPlace('a', stop.signal), 'ABORTED')
+    stop.abort()
+    await aborted
+    opening.resolve({ close: async () => closed.resolve() })
+    await closed.promise
+  })
 })
