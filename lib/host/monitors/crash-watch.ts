@@ -4,12 +4,15 @@
  *
  * - Only a member with autopilot announces its stop, so only its silent end counts.
  * - A lost link alone is no crash. The member must also be removed, return as another process, or refuse connections.
- * - A peer that is cut off misses announcements. So it must have served while the member was absent.
+ * - A peer that is cut off misses announcements. So it must have served while the member was absent, or have recovered
+ *   the ensemble without it.
  * - A member tells each new link what it remembers, and all links of a new crash. So the list outlasts a rollout.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
 import { mergedCrashes } from '../../model/members/crashes.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import { succeeds } from '../../model/members/lineage.js'
 import type { Crash } from '../../model/messages/inspection.js'
 import type { Clock } from '../../platform/clock.js'
 import { encodeReportFrame, type WitnessFrame } from '../../platform/transport/report-frame.js'
@@ -20,7 +23,7 @@ const KEPT_MS = 86_400_000
 const CRASHES_MAX = 20
 
 type WatchedLink = Pick<Link, 'peer' | 'incarnation' | 'notice' | 'sendFrame'>
-type Status = Pick<PeerStatus, 'list' | 'serving' | 'confirming'>
+type Status = Pick<PeerStatus, 'peer' | 'list' | 'serving' | 'confirming'>
 
 interface Run {
   readonly link: WatchedLink
@@ -100,9 +103,11 @@ export class CrashWatch {
   }
 
   statusChanged(status: Status): void {
+    const before = this.#status
     this.#status = status
     for (const [id, absence] of this.#absent) {
       if (!status.list.members.some(member => member.id === id)) {
+        absence.isWitnessed ||= succeeds(status.list, before!.list) && votersOf(status.list).has(status.peer)
         this.#absent.delete(id)
         this.#record(absence)
       } else if (this.#neighbours().stateOf(id)?.needed === false) this.#absent.delete(id)

@@ -2,6 +2,7 @@ import { expect } from 'chai'
 import { CrashWatch } from '../../../lib/host/monitors/crash-watch.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { mergedCrashes } from '../../../lib/model/members/crashes.js'
+import { successorOf } from '../../../lib/model/members/lineage.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import type { AutopilotNotice } from '../../../lib/platform/transport/autopilot-notice.js'
 import { decodeReportFrame, type WitnessFrame } from '../../../lib/platform/transport/report-frame.js'
@@ -82,6 +83,26 @@ describe('the watch for crashes', () => {
       status(true, false)
       expect(crashed()).to.deep.equal([])
     }
+  })
+
+  it('counts a voter without which this peer recovers the ensemble, and none that is missing from another list', () => {
+    const [self, other, first] = [1 as PeerId, 3 as PeerId, '9f86d081884c7d65']
+    const crashedAfter = (voter: PeerId, founding: string) => {
+      const { watch, crashed } = watching()
+      const looks = (voter: PeerId, founding: string) => {
+        const members = [{ id: voter, address: 'tcp://b:1', role: 'participant' as const }]
+        const list = { version: ZERO, members, founding }
+        watch.statusChanged({ peer: self, serving: false, confirming: false, list })
+      }
+      watch.unlinked(id)
+      looks(id, first)
+      looks(voter, founding)
+      return crashed()
+    }
+    const recovered = successorOf(first, '0x20000000c-1a2b3c4d5e6f')
+    expect(crashedAfter(self, recovered)).to.deep.equal([1000])
+    expect(crashedAfter(other, recovered)).to.deep.equal([])
+    expect(crashedAfter(self, first)).to.deep.equal([])
   })
 
   it('tells its links of a crash with its host, and each later link too', () => {
