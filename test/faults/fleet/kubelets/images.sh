@@ -29,6 +29,8 @@ image pause
 mkdir -m 1777 shop/tmp
 cp "$1" shop/bin/node
 ldd "$1" | grep -o '/[^ ]*' | xargs cp -L --parents -t shop
+# Only this file names the libraries that lie outside the default folders.
+cp --parents /etc/ld.so.cache shop
 cp -a app shop/app
 chmod -R a+rX shop
 image shop
