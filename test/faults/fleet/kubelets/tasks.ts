@@ -30,7 +30,9 @@ export async function runTasks(cluster: Cluster): Promise<void> {
   await type(`vivarium set /tenants/ada '{}'`)
   await migrateAsJob(cluster)
   // No backup is ten minutes old yet, so the delete comes between the two commands.
-  await type(task('--before').replace('10m', '0s').replace('\n', '\nvivarium delete /tenants --recursive\n'))
+  // Under the load, the latest backup can be newer than the command's start, so the time is ahead.
+  const soon = new Date(Date.now() + LIMIT_MS).toISOString()
+  await type(task('--before').replace('10m', soon).replace('\n', '\nvivarium delete /tenants --recursive\n'))
   match(await type('vivarium get /tenants/ada'), /free/)
 
   // The second fleet runs the plain example, because the holder of its lock would count as a second one.
