@@ -88,7 +88,7 @@ export function deflated(input: Uint8Array, deflate: (input: Uint8Array, options
   const memory = output.buffer as ArrayBuffer
   if (memory.byteLength !== chunkSize) return output
   const copy = Buffer.from(output)
-  structuredClone(memory, { transfer: [memory] })
+  memory.transfer(0)
   return copy
 }
 
