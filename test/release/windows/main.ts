@@ -12,14 +12,15 @@ import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 import { root } from '../../support/built.js'
 import { binaryOf } from '../node-versions/install.js'
-import { VERSIONS } from '../node-versions/selection.js'
 import { Wine } from './wine.js'
 
 /** Two levels below the root, as test/support/built.ts expects of itself. */
 const COMPILED = 'dist/windows'
+/** Under Debian's Wine 8, Node.js 24 and 26 end at their start, because V8 cannot reserve its tables. */
+const NODE_UNDER_WINE = '22.23.3'
 
 const { values } = parseArgs({
-  options: { node: { type: 'string', default: VERSIONS[0]! }, grep: { type: 'string', default: '.' } },
+  options: { node: { type: 'string', default: NODE_UNDER_WINE }, grep: { type: 'string', default: '.' } },
 })
 const mocha = ['node_modules/mocha/bin/mocha.js', '--no-config', '--no-color', '--grep', values.grep]
 const args = [...mocha, `${COMPILED}/suite.js`]
@@ -30,7 +31,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node26',
+  target: 'node22',
   packages: 'external',
   // Without the `paths` of tsconfig.json, `vivarium` is the built package.
   tsconfigRaw: {},
