@@ -24,7 +24,7 @@ function watching(link: { notice?: AutopilotNotice } = { notice: RUNS }) {
   const watch = new CrashWatch({ wall: () => facts.wall }, neighbours, () => 'own-host')
   const status = (serving: boolean, isListed: boolean) => {
     const members = isListed ? [{ id, address: 'tcp://b:1', role: 'participant' as const }] : []
-    watch.statusChanged({ serving, confirming: false, list: { version: ZERO, members } })
+    watch.statusChanged({ peer: 1 as PeerId, serving, confirming: false, list: { version: ZERO, members } })
   }
   const relink = (source: string) => {
     watch.linked({ peer: id, incarnation: 'one', notice: link.notice, sendFrame() {} })
