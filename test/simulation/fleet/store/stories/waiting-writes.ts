@@ -233,7 +233,10 @@ export const waitingWrites = {
         zk => new Topic(zk, '/topic').publish(1).then(() => acknowledged.published++),
         async zk => acknowledged.ids.push(await new IdAllocator(zk, '/ids', { block: 1 }).next()),
       ]
-      for (const size of [1, 3, 2, 3, 1, 3]) {
+      const areEnough = () => acknowledged.created.length > 10 && acknowledged.ids.length > 10
+      // Early faults can leave the first six rounds with few answers.
+      for (const [round, size] of [1, 3, 2, 3, 1, 3, 2, 3, 1, 3].entries()) {
+        if (round >= 6 && areEnough()) break
         const clients = [remote, ...fleet.wanted.map(({ zk }) => zk!)]
         const faults = [storeFaults.erratic, storeFaults.slow, storeFaults.refusing, storeFaults.down]
         const failsAt = random.below(40)
@@ -258,8 +261,8 @@ export const waitingWrites = {
         )
         assert.ok(((await zk.exists('/topic/messages'))?.numChildren ?? 0) >= published, 'a message is lost')
       }
-      const { ids, created } = acknowledged
-      assert.ok(created.length > 10 && ids.length > 10, 'too few writes were acknowledged')
+      const { ids } = acknowledged
+      assert.ok(areEnough(), 'too few writes were acknowledged')
       assert.ok(new Set(ids).size === ids.length && Math.max(...ids) < 1000, `the ids are ${ids}`)
     },
   },
