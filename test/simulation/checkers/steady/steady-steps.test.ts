@@ -32,7 +32,7 @@ describe('steps without housekeeping', function () {
   this.timeout(60_000)
 
   it('R8: change no effect of a run, and no time of one', () => {
-    expect(expectEqualRuns(1) + expectEqualRuns(2) + expectEqualRuns(3)).to.be.above(300)
+    for (const seed of [1, 2, 3]) expect(expectEqualRuns(seed)).to.be.above(100)
   })
 
   for (const [mode, scenario] of Object.entries(modes))

@@ -25,12 +25,11 @@ describe('the followers of a leader with a journal', function () {
   it('get one frame about the store for each write, and ask rarely', () =>
     play(async fleet => {
       const zk = await fleet.followers[0]!.machine.client({ codec: json })
-      let asked = 0
-      const told = new Map<UnstoredWrites, number>()
+      const counts = { asked: 0, told: 0 }
       const undo = replaceMethod(UnstoredWrites.prototype, 'received', received => {
         return function (this: UnstoredWrites, link, frame) {
-          if (frame.toStore !== undefined) asked += 1
-          if (frame.stored !== undefined) told.set(this, (told.get(this) ?? 0) + 1)
+          if (frame.toStore !== undefined) counts.asked += 1
+          if (frame.stored !== undefined) counts.told += 1
           received.call(this, link, frame)
         }
       })
@@ -39,10 +38,7 @@ describe('the followers of a leader with a journal', function () {
       } finally {
         undo()
       }
-      // The other follower is told for a while too, if it has asked about a write of its own.
-      const [writer = 0, other = 0] = [...told.values()].sort((a, b) => b - a)
-      const counts = JSON.stringify({ asked, writer, other })
-      assert.ok(asked < WRITES / 10 && writer < 1.1 * WRITES && other < WRITES / 2, counts)
+      assert.ok(counts.asked < WRITES / 10 && counts.told < 1.1 * WRITES, JSON.stringify(counts))
     }))
 
   it('never wait for a repeated question, whatever their pauses are', () =>
