@@ -25,6 +25,11 @@ describe('the followers of a leader with a journal', function () {
   it('get one frame about the store for each write, and ask rarely', () =>
     play(async fleet => {
       const zk = await fleet.followers[0]!.machine.client({ codec: json })
+      const write = async () => {
+        for (let value = 0; value < WRITES; value++) await zk.set('/a', value, { upsert: true })
+      }
+      // The other follower's first question can be new to the leader, which then tells it for PROMISE_MS too.
+      await write()
       const counts = { asked: 0, told: 0 }
       const undo = replaceMethod(UnstoredWrites.prototype, 'received', received => {
         return function (this: UnstoredWrites, link, frame) {
@@ -34,7 +39,7 @@ describe('the followers of a leader with a journal', function () {
         }
       })
       try {
-        for (let value = 0; value < WRITES; value++) await zk.set('/a', value, { upsert: true })
+        await write()
       } finally {
         undo()
       }
