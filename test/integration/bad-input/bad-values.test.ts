@@ -63,6 +63,8 @@ const call = fc.oneof(
   ...(['get', 'exists', 'delete', 'getChildren', 'getAcl', 'sync'] as const).map(name =>
     fc.tuple(fc.constant(name), path, options),
   ),
+  // The other calls seldom get as far as the check of a version.
+  fc.tuple(fc.constant('set' as const), fc.constant('/'), value, fc.record({ version })),
   fc.tuple(fc.constant('setAcl' as const), path, acl, options),
   fc.tuple(fc.constant('multi' as const), fc.oneof(fc.array(step, { maxLength: 3 }), anything), options),
   fc.tuple(fc.constant('update' as const), path, fc.oneof(fc.func(value), anything), options),
