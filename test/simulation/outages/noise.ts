@@ -98,6 +98,8 @@ export function noise(size: Size): void {
         ...settings[0]!,
         writePauseMs: 1000,
         delayMs: random => random.between(0.9, 1.1),
+        // The writers need sessions that outlast those 30 s.
+        peer: { sessionTimeoutMinMs: 40_000 },
       })
       const { script } = outage
       script.ensemble.slowness = 400

@@ -10,6 +10,8 @@ import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.j
 import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
 
 const MEDIAN_MS = 500
+/** Up to one failover in seven takes longer than that, so the median of a few seeds may too. */
+const MEDIAN_TRIALS_MIN = 21
 export const WORST_MS = 1500
 /** A link that was cut may have been closed, and its next dial may wait for its back-off. */
 const RETURN_MS = 6000
@@ -19,7 +21,7 @@ export function silentLeader(size: Size): void {
     for (const { name, variant, setting } of combined(size, silences))
       it(`when the leader ${name}: ${describeSetting(setting)}`, async () => {
         const times: number[] = []
-        for (const seed of seedsUpTo(size.trials)) {
+        for (const seed of seedsUpTo(Math.max(size.trials, MEDIAN_TRIALS_MIN))) {
           const outage = await Outage.begin({ seed, ...setting })
           const { leader } = outage
           variant(outage, leader)

@@ -28,6 +28,8 @@ function renumber(fleet: StoredFleet, instances: readonly Instance[]): void {
 }
 
 const peersOf = (instances: readonly Instance[]) => instances.map(({ zk }) => zk!.peer)
+const winnerOf = (both: readonly Instance[]) =>
+  both.find(({ machine }) => machine.host!.core.status.list.members.some(each => each.standby))!
 const isAlive = ({ zk }: Instance) => probe('/livez', { health: zk!.health(), isOpen: true }).ok
 
 async function keepPeers(fleet: StoredFleet, instances: readonly Instance[], forMs = 25_000): Promise<void> {
@@ -102,6 +104,8 @@ describe('a member of start() that has lost its address', function () {
     await fleet.pass(3000)
     fleet.failStore(storeFaults.refusing)
     fleet.writes.mayLoseFrom = Number.POSITIVE_INFINITY
+    // A member whose writes are all stored may move at once.
+    fleet.writes.acknowledge(await withoutStoreWait(winnerOf(both).zk!).create('/unstored'))
     renumber(fleet, both)
     await keepPeers(fleet, both)
     fleet.store.faults.clear()
@@ -112,7 +116,7 @@ describe('a member of start() that has lost its address', function () {
     const both = await fleet.begin(2)
     lose(fleet, both)
     await fleet.pass(3000)
-    const winner = both.find(({ machine }) => machine.host!.core.status.list.members.some(each => each.standby))!
+    const winner = winnerOf(both)
     const { host } = winner.machine
     fleet.store.faults.add((call, usual) => {
       if (winner.zk!.peer === undefined) return storeFaults.refusing(call, usual)
