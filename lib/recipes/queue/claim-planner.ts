@@ -56,7 +56,7 @@ export class ClaimPlanner {
       if (items.length > 0) this.#valueBytes = Math.max(1, ...items.map(({ stat }) => stat.dataLength))
       return inBatches(items, VALUES_BYTES_MAX, ({ stat }) => stat.dataLength)[0] ?? []
     } catch (error) {
-      if (ids.length === 1 || signal.aborted) throw error
+      if (ids.length <= 1 || signal.aborted) throw error
       // The answer may have been too large.
       this.#singles = ids.length
       return this.read(ids.slice(0, 1), signal)
