@@ -12,6 +12,7 @@ import { queueMicrotask } from '../../../platform/timers.js'
 import type { Frame } from '../../../store/journal/frames.js'
 import type { JournalWriter } from '../../../store/journal/journal-writer.js'
 import type { JournalOwner } from '../../../store/journal/stored-journal.js'
+import { callStore } from '../../../store/store-call.js'
 import { readsJournal } from '../record.js'
 import type { StoreContext } from '../store-task.js'
 import type { Uploader } from './uploader.js'
@@ -100,7 +101,10 @@ export class JournalKeeper {
     const [{ journal }, { objects }, writer] = [store.backups, store, this.#writer]
     const isDue = this.#isWanted && options.clock.now() >= this.#opensAt
     const mayHave = (writer !== undefined || isDue) && this.#allRead && (await this.#hasRoom(signal))
-    const isSound = journal.id === writer?.id && objects.secretsId === this.#secretsId && (await writer?.exists())
+    const isCurrent = writer !== undefined && journal.id === writer.id && objects.secretsId === this.#secretsId
+    // The stop of the last voter waits for this review, so each call in it needs a limit.
+    const limits = { clock: options.clock, signal }
+    const isSound = isCurrent && (await callStore('look for the journal', limits, () => writer.exists()))
     if (!mayHave || !isSound) this.#closeWriter()
     if (this.#writer !== undefined || this.#isClosed) return
     if (!this.#uploader.has(this.#floor)) return writer && this.#events.needsUpload()

@@ -1,9 +1,11 @@
 /** The journal of a store in a directory: crashes that tear its frames, and a store without room for it. */
 import { json } from '../../../../../lib/index.js'
+import { partName } from '../../../../../lib/store/backup-index.js'
 import { backupsNow } from '../checkers/backups-now.js'
 import type { Instance } from '../instance.js'
 import type { Story } from '../store-run.js'
 import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
+import { NEVER } from '../virtual-store.js'
 
 const setting = { hasJournal: true, storeMs: 2, networkMs: 0.3 }
 /** Each half of such a journal takes about 30 frames. */
@@ -68,6 +70,28 @@ export const journal: Story[] = [
       fleet.store.forgetCallsInFlight()
       fleet.heal()
       await fleet.takeWrites('A20', fleet.add(1), 10_000)
+    },
+  },
+  {
+    name: 'R3: the last voter stops, although a look for its journal never gets an answer',
+    setting,
+    async play(fleet) {
+      const [only] = (await fleet.begin(1)) as [Instance]
+      const stopWriting = keepWriting(fleet, [only])
+      await fleet.pass(BACKUP_MS)
+      const backups = backupsNow(fleet)
+      await backups.uploaded(NEVER_ABORTS)
+      let isLost = false
+      fleet.failStore(({ kind, name }) => {
+        if (kind !== 'read' || name !== partName(backups.journal.id!, 0)) return undefined
+        isLost = true
+        return { effectMs: NEVER, answerMs: NEVER }
+      })
+      await fleet.until('R3', () => !isLost && 'it has not looked', 2 * BACKUP_MS)
+      stopWriting()
+      fleet.heal()
+      await only.stop()
+      await fleet.takeWrites('R3', fleet.add(1), 10_000)
     },
   },
   {
