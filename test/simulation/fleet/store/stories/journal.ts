@@ -73,7 +73,7 @@ export const journal: Story[] = [
     },
   },
   {
-    name: 'R3: the last voter stops, although a look for its journal never gets an answer',
+    name: 'A20: the last voter stops, although a look for its journal never gets an answer',
     setting,
     async play(fleet) {
       const [only] = (await fleet.begin(1)) as [Instance]
@@ -87,11 +87,13 @@ export const journal: Story[] = [
         isLost = true
         return { effectMs: NEVER, answerMs: NEVER }
       })
-      await fleet.until('R3', () => !isLost && 'it has not looked', 2 * BACKUP_MS)
+      await fleet.until('A20', () => !isLost && 'it has not looked', 2 * BACKUP_MS)
       stopWriting()
       fleet.heal()
-      await only.stop()
-      await fleet.takeWrites('R3', fleet.add(1), 10_000)
+      const { process } = only.running!
+      void only.stop()
+      await fleet.until('A20', () => process.alive && 'its stop does not end', 25_000)
+      await fleet.takeWrites('A20', fleet.add(1), 10_000)
     },
   },
   {
