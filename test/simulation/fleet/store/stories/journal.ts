@@ -91,8 +91,9 @@ export const journal: Story[] = [
       stopWriting()
       fleet.heal()
       const { process } = only.running!
-      void only.stop()
+      const stopped = only.stop()
       await fleet.until('A20', () => process.alive && 'its stop does not end', 25_000)
+      await stopped
       await fleet.takeWrites('A20', fleet.add(1), 10_000)
     },
   },
