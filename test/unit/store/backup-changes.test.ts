@@ -69,6 +69,16 @@ describe('backups with changes and copies', () => {
     expect(await layers()).to.eql([1, 2, 6])
   })
 
+  it('gives the inline changes only for the zxids at which they begin and end', async () => {
+    const has = (after: number, until: number) => backups.inlineChanges(zxid(1, after), zxid(1, until)) !== undefined
+    await base(1)
+    await inline(1, 5)
+    expect([has(1, 5), has(1, 6)]).to.eql([true, false])
+    await add(1, 5)
+    await inline(5, 5)
+    expect([has(1, 5), has(5, 5)]).to.eql([false, true])
+  })
+
   it('refuses changes that leave a gap, go back, or are of another ensemble', async () => {
     await base(1)
     await inline(1, 5)
