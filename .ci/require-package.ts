@@ -1,7 +1,7 @@
 /** Replaces lib/model/require-package.ts in the package, because bundlers cannot follow that. */
-import { RELEASE } from '../lib/model/release.js'
-import { installedRelease, isBundled, requireInstalled } from '../lib/platform/installed-package.js'
-import { requireLate } from '../lib/platform/loading/late-loads.js'
+import { RELEASE } from '../lib/model/release.ts'
+import { installedRelease, isBundled, requireInstalled } from '../lib/platform/installed-package.ts'
+import { requireLate } from '../lib/platform/loading/late-loads.ts'
 import requires from './requires.cjs'
 
 // bundle.mjs defines both.

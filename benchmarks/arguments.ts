@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ROWS as MEASURED_ROWS } from './questions/everyday/measurements.js'
-import { REST_ROW } from './questions/everyday/resident.js'
+import { ROWS as MEASURED_ROWS } from './questions/everyday/measurements.ts'
+import { REST_ROW } from './questions/everyday/resident.ts'
 
 export interface BenchArguments {
   /** The questions to run. Empty: the default ones. */

@@ -1,16 +1,16 @@
 /** Runs questions on vivarium and its peers. Prints the figures, and writes the report as JSON and HTML. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { progressLine } from '../lib/cli/bench/report/progress.js'
-import { RELEASE } from '../lib/model/release.js'
-import { Contest, type ContestOptions } from './contest.js'
-import { Elections } from './elections.js'
-import { hardware } from './machine.js'
-import type { Figure, FreshQuestion, Question } from './question.js'
-import { warmUp } from './questions/warm-up.js'
-import { pageOf, type Report } from './report/page.js'
-import { peersAhead, tableOf } from './report/table.js'
-import { Watchdog } from './watchdog.js'
+import { progressLine } from '../lib/cli/bench/report/progress.ts'
+import { RELEASE } from '../lib/model/release.ts'
+import { Contest, type ContestOptions } from './contest.ts'
+import { Elections } from './elections.ts'
+import { hardware } from './machine.ts'
+import type { Figure, FreshQuestion, Question } from './question.ts'
+import { warmUp } from './questions/warm-up.ts'
+import { pageOf, type Report } from './report/page.ts'
+import { peersAhead, tableOf } from './report/table.ts'
+import { Watchdog } from './watchdog.ts'
 
 export interface ComparisonOptions
   extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp' | 'withStart' | 'embedded'> {

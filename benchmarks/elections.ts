@@ -2,7 +2,7 @@
  * Reports the elections that no question caused on purpose, as when a saturated leader answers too late.
  * An election ends the connections of a load. So it lowers the figure of that step, or makes the step fail.
  */
-import type { Ensemble } from './ensembles/ensemble.js'
+import type { Ensemble } from './ensembles/ensemble.ts'
 
 type Watched = Pick<Ensemble, 'epoch'>
 /** By their names. */

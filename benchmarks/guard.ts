@@ -12,10 +12,10 @@ import { mkdir, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { costRatios, costTable } from './cpu-costs.js'
-import { type Landing, lastLanding } from './last-landing.js'
-import { copyBenchmarks } from './other-build.js'
-import { endAllAtExit, removeFolder, temporaryFolder } from './processes.js'
+import { costRatios, costTable } from './cpu-costs.ts'
+import { type Landing, lastLanding } from './last-landing.ts'
+import { copyBenchmarks } from './other-build.ts'
+import { endAllAtExit, removeFolder, temporaryFolder } from './processes.ts'
 
 const RATIO_MAX = 1.15
 /** The sources that affect a running peer. */

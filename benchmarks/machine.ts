@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 
-export { monotonicMs } from '../lib/cli/bench/loops.js'
+export { monotonicMs } from '../lib/cli/bench/loops.ts'
 
 const TICKS_PER_SECOND = 100
 const SAMPLE_MS = 50

@@ -1,9 +1,9 @@
 /** The command line of the benchmarks, which benchmarks/README.md explains. */
-import { BadArguments, type BenchArguments, parseArguments } from './arguments.js'
-import { compare } from './comparison.js'
-import { ifInstalled, ZOOKEEPER } from './peers/installed.js'
-import { endAllAtExit } from './processes.js'
-import { questions } from './questions/all.js'
+import { BadArguments, type BenchArguments, parseArguments } from './arguments.ts'
+import { compare } from './comparison.ts'
+import { ifInstalled, ZOOKEEPER } from './peers/installed.ts'
+import { endAllAtExit } from './processes.ts'
+import { questions } from './questions/all.ts'
 
 endAllAtExit()
 const given = argumentsOrExit()

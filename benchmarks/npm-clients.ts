@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
-import { ROOT } from './root.js'
+import { ROOT } from './root.ts'
 
 export type NpmClient = 'node-zookeeper-client' | 'zookeeper'
 

@@ -1,6 +1,6 @@
 /** The types of a benchmark question and of its results. Each question is one file below questions/. */
-import type { Contest, ContestOptions } from './contest.js'
-import type { Contestant } from './contestants.js'
+import type { Contest, ContestOptions } from './contest.ts'
+import type { Contestant } from './contestants.ts'
 
 export type Unit = '/s' | '/min' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'dials'
 

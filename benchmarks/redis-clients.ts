@@ -1,6 +1,6 @@
 /** Loads the clients of Redis that `.ci/install bench-clients` has installed, with the types that are used. */
 import type { Adapter } from 'socket.io-adapter'
-import { requireClient } from './peers/clients.js'
+import { requireClient } from './peers/clients.ts'
 
 export interface RedisClient {
   ping(): Promise<string>

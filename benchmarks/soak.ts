@@ -5,10 +5,10 @@
  *   npm run bench:soak [-- --minutes 60]
  */
 import { parseArgs } from 'node:util'
-import { bareMiB, cpuMs, hardware, memoryMiB, monotonicMs, peakMiB } from './machine.js'
-import { endAllAtExit, temporaryFolder } from './processes.js'
-import { Service } from './questions/everyday/service.js'
-import { median } from './statistics.js'
+import { bareMiB, cpuMs, hardware, memoryMiB, monotonicMs, peakMiB } from './machine.ts'
+import { endAllAtExit, temporaryFolder } from './processes.ts'
+import { Service } from './questions/everyday/service.ts'
+import { median } from './statistics.ts'
 
 /** A minute. In each step the fleet takes 15 locks, sets 60 values and passes 3 items through a queue. */
 const ROUND = { steps: 24, stepMs: 2500 }

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { monotonicMs } from './machine.js'
-import { removeFolder, temporaryFolder } from './processes.js'
+import { monotonicMs } from './machine.ts'
+import { removeFolder, temporaryFolder } from './processes.ts'
 
 const OWN_PROGRAM = fileURLToPath(new URL('./programs/first-write.js', import.meta.url))
 

@@ -1,5 +1,5 @@
 /** Medians of rounds, and the interval of a ratio. Latencies go through the histogram of `vivarium bench`. */
-import { Latencies, QUANTILES } from '../lib/cli/bench/latencies.js'
+import { Latencies, QUANTILES } from '../lib/cli/bench/latencies.ts'
 
 export { QUANTILES }
 

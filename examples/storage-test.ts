@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { storageChecks } from 'vivarium/testing/compliance'
-import { FileStorage } from './file-storage.js'
+import { FileStorage } from './file-storage.ts'
 
 const checks = storageChecks({
   create() {

@@ -1,7 +1,7 @@
 // Tests a transport of one's own with the checks that those of vivarium pass.
 import { describe, it } from 'node:test'
 import { transportChecks } from 'vivarium/testing/compliance'
-import { HttpUpgradeTransport } from './http-upgrade-transport.js'
+import { HttpUpgradeTransport } from './http-upgrade-transport.ts'
 
 const checks = transportChecks({
   create: () => new HttpUpgradeTransport(0),

@@ -2,18 +2,18 @@
  * `start`, the class `Peer` and the codec `cbor`, as an application imports them. The first call loads the rest: the
  * core, the store, RxJS, the client. `test/release/package/import-size.test.ts` counts what an import loads.
  */
-import { makeCodec } from './client/values/codec.js'
-import type { PeerOptions } from './host/options/peer-options.js'
-import type { OpenedPeer } from './host/peer.js'
-import { PeerClass, WAITS_FOR } from './host/peer-class.js'
-import type { ThreadOfStart } from './host/running-peer.js'
-import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
-import type { HealthCause } from './model/health-causes.js'
-import { callerOf, rethrowWithCallers } from './platform/caller.js'
+import { makeCodec } from './client/values/codec.ts'
+import type { PeerOptions } from './host/options/peer-options.ts'
+import type { OpenedPeer } from './host/peer.ts'
+import { PeerClass, WAITS_FOR } from './host/peer-class.ts'
+import type { ThreadOfStart } from './host/running-peer.ts'
+import { decodeCborValue, encodeCborValue } from './model/codec/cbor.ts'
+import type { HealthCause } from './model/health-causes.ts'
+import { callerOf, rethrowWithCallers } from './platform/caller.ts'
 // Loaded with the package, before a test can replace the timers.
-import './platform/timers.js'
-import type { StartOptions } from './start/start-options.js'
-import type { StartedClient } from './start/started-client.js'
+import './platform/timers.ts'
+import type { StartOptions } from './start/start-options.ts'
+import type { StartedClient } from './start/started-client.ts'
 
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
@@ -49,7 +49,7 @@ export async function start<T = any>(options: StartOptions<T> = {}): Promise<Sta
   spare ??= spawnFor(options)
   const endSpare = await spare
   try {
-    const { takeInstance } = await import('./start/instance.js')
+    const { takeInstance } = await import('./start/instance.ts')
     return await takeInstance(options, (given, ...more) => openPeer(given, opener, ...more)).catch(rethrowWithCallers)
   } finally {
     endSpare?.()
@@ -67,7 +67,7 @@ async function spawnFor(options: StartOptions | null): Promise<(() => void) | un
   const asked = options?.peer?.thread ?? (VIVARIUM_THREAD ? /1|true/.test(VIVARIUM_THREAD) : undefined)
   if (!(asked ?? (VIVARIUM_JOIN || VIVARIUM_STORE || typeof options?.peer?.store === 'string'))) return undefined
   // In a runtime without workers, opening the peer reports that.
-  const spawning = await import('./thread/node/spawn-worker.js').catch(() => undefined)
+  const spawning = await import('./thread/node/spawn-worker.ts').catch(() => undefined)
   return spawning?.spawnAhead(asked === undefined)
 }
 
@@ -138,15 +138,15 @@ async function openForApplication(
 ): Promise<OpenedPeer> {
   const { restart_time } = process.env
   if (Number(restart_time) > 0 && options?.dataDir) {
-    const { awaitDirectory } = await import('./start/pm2.js')
-    const { isHeldByFormerProcess } = await import('./storage/level/directory/directory-owner.js')
+    const { awaitDirectory } = await import('./start/pm2.ts')
+    const { isHeldByFormerProcess } = await import('./storage/level/directory/directory-owner.ts')
     await awaitDirectory(options, isHeldByFormerProcess, waiting)
   }
   if (options?.members && options.transport?.whyGuessable)
-    (await import('./start/secret-variables.js')).checkFirstSecret(options)
+    (await import('./start/secret-variables.ts')).checkFirstSecret(options)
   const open = () => openPeer(options, opener, waiting)
   if (process.send === undefined) return await open()
-  return await (await import('./start/cluster-peer.js')).openInWorker(options, open)
+  return await (await import('./start/cluster-peer.ts')).openInWorker(options, open)
 }
 
 /** @param opener the application's call site. The first await takes its frames off the stack. */
@@ -157,9 +157,9 @@ async function openPeer(
   thread?: ThreadOfStart,
 ): Promise<OpenedPeer> {
   if (options?.thread === true) {
-    const { openPeerInThread } = await import('./thread/node/open-thread.js')
+    const { openPeerInThread } = await import('./thread/node/open-thread.ts')
     return openPeerInThread(options, opener, waiting, thread).catch(rethrowWithCallers)
   }
-  const [composed, facade] = await Promise.all([import('./compose.js'), import('./host/peer.js')])
+  const [composed, facade] = await Promise.all([import('./compose.ts'), import('./host/peer.ts')])
   return composed.openPeer(facade.OpenedPeer, options, opener, waiting).catch(rethrowWithCallers)
 }

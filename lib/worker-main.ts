@@ -1,25 +1,25 @@
 /** The entry point of the peer's thread: opens an ordinary peer and serves it to the application until it ends. */
 import { workerData } from 'node:worker_threads'
-import type { Blueprint } from '../transports/blueprint.js'
-import type { IpcOptions } from '../transports/ipc/index.js'
-import type { TcpOptions } from '../transports/tcp/index.js'
-import { openLocalPeer } from './compose.js'
-import type { StoreStatus } from './host/contracts/store-status.js'
-import { resolvePeerOptions } from './host/options/peer-options.js'
-import { systemClock } from './platform/clock.js'
-import type { Transport } from './platform/transport/transport.js'
-import { PeerMailbox } from './thread/mailbox.js'
-import type { Of } from './thread/messages.js'
-import { answerExit, answerOver, closeCalls } from './thread/node/blocking-calls.js'
-import { paced } from './thread/node/paced-port.js'
-import type { WorkerPorts } from './thread/node/spawn-worker.js'
-import { pack } from './thread/packed.js'
-import { servePeer } from './thread/peer-server.js'
-import { relayedFind, relayedSignal } from './thread/relayed-join.js'
-import { relayedLock } from './thread/relayed-lock.js'
-import { relayedAudit, relayedLogger, relaySpans } from './thread/relayed-output.js'
-import { type Answers, answersOf } from './thread/synchronous-reads.js'
-import { lastReplicaOf } from './thread/view/last-replica.js'
+import type { Blueprint } from '../transports/blueprint.ts'
+import type { IpcOptions } from '../transports/ipc/index.ts'
+import type { TcpOptions } from '../transports/tcp/index.ts'
+import { openLocalPeer } from './compose.ts'
+import type { StoreStatus } from './host/contracts/store-status.ts'
+import { resolvePeerOptions } from './host/options/peer-options.ts'
+import { systemClock } from './platform/clock.ts'
+import type { Transport } from './platform/transport/transport.ts'
+import { PeerMailbox } from './thread/mailbox.ts'
+import type { Of } from './thread/messages.ts'
+import { answerExit, answerOver, closeCalls } from './thread/node/blocking-calls.ts'
+import { paced } from './thread/node/paced-port.ts'
+import type { WorkerPorts } from './thread/node/spawn-worker.ts'
+import { pack } from './thread/packed.ts'
+import { servePeer } from './thread/peer-server.ts'
+import { relayedFind, relayedSignal } from './thread/relayed-join.ts'
+import { relayedLock } from './thread/relayed-lock.ts'
+import { relayedAudit, relayedLogger, relaySpans } from './thread/relayed-output.ts'
+import { type Answers, answersOf } from './thread/synchronous-reads.ts'
+import { lastReplicaOf } from './thread/view/last-replica.ts'
 
 const { messages, calls }: WorkerPorts = workerData
 const clock = systemClock()
@@ -63,8 +63,8 @@ async function run({ options, opener }: Of<'open'>): Promise<void> {
 
 async function transportOf({ kind, options, piped }: Blueprint): Promise<Transport> {
   if (kind === 'tcp')
-    return (await import('../transports/tcp/tcp-transport.js')).tcpFactory(piped)(options as TcpOptions)
-  return (await import('../transports/ipc/index.js')).ipc(options as IpcOptions)
+    return (await import('../transports/tcp/tcp-transport.ts')).tcpFactory(piped)(options as TcpOptions)
+  return (await import('../transports/ipc/index.ts')).ipc(options as IpcOptions)
 }
 
 process.once('exit', () => closeCalls(calls))

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path'
 import { Application, type Context, Converter, type SignatureReflection, type TypeDocOptions } from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
 import ts from 'typescript'
-import { entryPoints } from './entry-points.js'
-import { pages, root, site } from './folders.js'
+import { entryPoints } from './entry-points.ts'
+import { pages, root, site } from './folders.ts'
 
 const options: TypeDocOptions & PluginOptions = {
   plugin: [join(site, 'node_modules/typedoc-plugin-markdown/dist/index.js')],

@@ -1,10 +1,10 @@
 /** `npm run docs`: builds the manual and the API reference into site/dist. A dead link or a missing export fails it. */
 import { rmSync } from 'node:fs'
 import { build } from 'vitepress'
-import { writeApiReference } from './api-reference.js'
-import { deadLinks, exportsWithoutPage } from './checks.js'
-import { output, pages, site } from './folders.js'
-import { copyManual } from './manual.js'
+import { writeApiReference } from './api-reference.ts'
+import { deadLinks, exportsWithoutPage } from './checks.ts'
+import { output, pages, site } from './folders.ts'
+import { copyManual } from './manual.ts'
 
 rmSync(pages, { recursive: true, force: true })
 const exported = await writeApiReference()

@@ -1,7 +1,7 @@
 /** Checks the built site. The check of VitePress knows neither anchors nor the links of the sidebar. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { output } from './folders.js'
+import { output } from './folders.ts'
 
 const ORIGIN = 'http://site.invalid'
 

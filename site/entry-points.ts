@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { root } from './folders.js'
+import { root } from './folders.ts'
 
 const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   name: string

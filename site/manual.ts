@@ -1,8 +1,8 @@
 /** Copies the manual for VitePress: the README, the indexes and the change log, and all that their links lead to. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
-import { entryPoints } from './entry-points.js'
-import { pages, root } from './folders.js'
+import { entryPoints } from './entry-points.ts'
+import { pages, root } from './folders.ts'
 
 const LINK = /(```[\s\S]*?```|`[^`\n]*`)|\]\(([^)\s#:]+)(#[^)\s]*)?\)/g
 const IMAGE = /\.(svg|webp)$/

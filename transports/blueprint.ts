@@ -2,7 +2,7 @@
  * Lets another thread recreate a transport. Sockets cannot cross threads, but the options of `tcp()` and `ipc()` can.
  * The application's own transport object then never listens.
  */
-import type { Transport } from '../lib/platform/transport/transport.js'
+import type { Transport } from '../lib/platform/transport/transport.ts'
 
 export interface Blueprint {
   readonly kind: 'tcp' | 'ipc'

@@ -9,9 +9,9 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { invariant } from '../lib/model/invariant.js'
-import { clearImmediate, clearTimeout, setImmediate, setTimeout } from '../lib/platform/timers.js'
-import { FrameDecoder } from '../lib/platform/transport/frame.js'
+import { invariant } from '../lib/model/invariant.ts'
+import { clearImmediate, clearTimeout, setImmediate, setTimeout } from '../lib/platform/timers.ts'
+import { FrameDecoder } from '../lib/platform/transport/frame.ts'
 import {
   type Connection,
   type ConnectionHandlers,
@@ -20,9 +20,9 @@ import {
   FRAME_GAIN_BYTES_MIN,
   FRAME_MS,
   SEND_BYTES_MAX,
-} from '../lib/platform/transport/transport.js'
-import { transportError, withHealthCode, wrapError } from '../lib/platform/transport/transport-errors.js'
-import { WriteBatch } from './write-batch.js'
+} from '../lib/platform/transport/transport.ts'
+import { transportError, withHealthCode, wrapError } from '../lib/platform/transport/transport-errors.ts'
+import { WriteBatch } from './write-batch.ts'
 
 /** The high-water mark: above it `send` returns false. At or below it `drained` is called. */
 const HIGH_WATER_BYTES = 1024 * 1024

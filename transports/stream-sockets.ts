@@ -6,11 +6,11 @@
  * - After `close` has resolved, no socket, listener or timer is left.
  */
 import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
-import { ZooKeeperError } from '../lib/model/errors.js'
-import { clearTimeout, setTimeout } from '../lib/platform/timers.js'
-import { Listener } from '../lib/platform/transport/listener.js'
-import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.js'
-import { StreamLink, type StreamLinkOptions } from './stream-link.js'
+import { ZooKeeperError } from '../lib/model/errors.ts'
+import { clearTimeout, setTimeout } from '../lib/platform/timers.ts'
+import { Listener } from '../lib/platform/transport/listener.ts'
+import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.ts'
+import { StreamLink, type StreamLinkOptions } from './stream-link.ts'
 
 const UNIDENTIFIED_MAX = 100
 const CONNECTIONS_MAX = 10_000

@@ -4,7 +4,7 @@
  * - Small parts are copied together. Large ones are not copied.
  * - Bytes that were taken are not overwritten before `reuse`.
  */
-import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/platform/transport/frame.js'
+import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/platform/transport/frame.ts'
 
 /** Parts of at least this size are not copied. For smaller ones, a copy is cheaper than a longer writev. */
 const OWN_WRITE_BYTES = 16 * 1024

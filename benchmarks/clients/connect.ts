@@ -1,6 +1,6 @@
 /** vivarium's `connect()` as a driver. */
-import { connect, op } from '../../lib/index.js'
-import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.js'
+import { connect, op } from '../../lib/index.ts'
+import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.ts'
 
 export async function openConnect(host: string): Promise<Driver> {
   const zk = await connect(host, { sessionTimeoutMs: SESSION_TIMEOUT_MS })

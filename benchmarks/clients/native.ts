@@ -1,7 +1,7 @@
 /** The package `zookeeper` (the C client) as a driver. */
 import { type EventEmitter, once } from 'node:events'
-import { load } from '../npm-clients.js'
-import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.js'
+import { load } from '../npm-clients.ts'
+import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.ts'
 
 /** A callback first gets the return code, which is 0 after a success. */
 interface Client extends EventEmitter {

@@ -1,5 +1,5 @@
 /** What the question `clients` measures. */
-import type { ClientCalls } from '../load/client-calls.js'
+import type { ClientCalls } from '../load/client-calls.ts'
 
 export interface Row extends Pick<ClientCalls, 'operation' | 'bytes' | 'inFlight'> {
   readonly what: string

@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
-import { monotonicMs } from '../machine.js'
-import { OWN_GROUP, owned } from '../processes.js'
+import { monotonicMs } from '../machine.ts'
+import { OWN_GROUP, owned } from '../processes.ts'
 
 /** How many servers there are. The voters come first. */
 export interface Shape {

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import { type Ensemble, eventually, type Network, Servers, type Shape, serversOf } from './ensemble.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { type Ensemble, eventually, type Network, Servers, type Shape, serversOf } from './ensemble.ts'
 
 /** The default of 2 GiB is reached within minutes of such a load. */
 const QUOTA_BYTES = 8 * 1024 ** 3

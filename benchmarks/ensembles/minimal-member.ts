@@ -7,7 +7,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { ClassicLevel } from 'classic-level'
-import type { MinimalConfig } from './minimal.js'
+import type { MinimalConfig } from './minimal.ts'
 
 const HOST = '127.0.0.1'
 const LENGTH_BYTES = 4

@@ -2,9 +2,9 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.js'
-import { ended } from './ensemble.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.ts'
+import { ended } from './ensemble.ts'
 
 const extension = extname(import.meta.url)
 const MEMBER = fileURLToPath(new URL(`./minimal-member${extension}`, import.meta.url))

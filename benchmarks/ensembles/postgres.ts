@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.js'
-import { ended, eventually } from './ensemble.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.ts'
+import { ended, eventually } from './ensemble.ts'
 
 export interface Postgres extends AsyncDisposable {
   /** Its name and version. */

@@ -1,10 +1,10 @@
 /** One server of Redis on 127.0.0.1, in its fastest form: no replica, and nothing on disk. */
 import { spawnSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import { whyNoClients } from '../peers/clients.js'
-import { removeFolder, temporaryFolder } from '../processes.js'
-import { eventually, LOOPBACK, Servers } from './ensemble.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { whyNoClients } from '../peers/clients.ts'
+import { removeFolder, temporaryFolder } from '../processes.ts'
+import { eventually, LOOPBACK, Servers } from './ensemble.ts'
 
 export interface Redis extends AsyncDisposable {
   /** Its name and version. */

@@ -1,8 +1,8 @@
 /** One member of a benchmark's ensemble, in a process of its own. Started by vivarium.ts. */
-import { Peer, start } from '../../lib/index.js'
-import { tcp } from '../../transports/tcp/index.js'
-import type { MemberJob } from '../load/embedded/embedded.js'
-import type { Answer, MemberConfig, MemberStatus } from './vivarium.js'
+import { Peer, start } from '../../lib/index.ts'
+import { tcp } from '../../transports/tcp/index.ts'
+import type { MemberJob } from '../load/embedded/embedded.ts'
+import type { Answer, MemberConfig, MemberStatus } from './vivarium.ts'
 
 interface Member {
   readonly peer: Peer
@@ -15,8 +15,8 @@ const { id, dataDir, peers, voters, clientPort, options, watchesLoop, callsStart
 const send = (message: MemberStatus | Answer) => process.connected && process.send!(message, () => {})
 
 // Loading the jobs later would be a block of its own.
-const jobs = watchesLoop ? await import('../load/embedded/embedded.js') : undefined
-const command = isServer ? await import('../../lib/cli/commands/ops/heap-growth.js') : undefined
+const jobs = watchesLoop ? await import('../load/embedded/embedded.ts') : undefined
+const command = isServer ? await import('../../lib/cli/commands/ops/heap-growth.ts') : undefined
 const own = peers[id - 1]!
 const { peer, close } = await (callsStart ? started() : opened())
 command?.raiseHeapGrowth()
@@ -28,7 +28,7 @@ process.on('disconnect', () => void close())
 if (!process.connected) void close()
 process.on('message', async (job: MemberJob) => {
   // Loaded only now, so that the loads are no part of a timed start.
-  const { runInMember } = await import('../load/embedded/embedded.js')
+  const { runInMember } = await import('../load/embedded/embedded.ts')
   runInMember(peer, job).then(
     result => send({ kind: 'result', result }),
     error => send({ kind: 'error', error: String(error) }),

@@ -8,12 +8,12 @@ import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import type { PeerOptions } from '../../lib/index.js'
-import type { MemberJob, MemberResult } from '../load/embedded/embedded.js'
-import { monotonicMs } from '../machine.js'
-import { OWN_GROUP, owned } from '../processes.js'
-import { ROOT } from '../root.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import type { PeerOptions } from '../../lib/index.ts'
+import type { MemberJob, MemberResult } from '../load/embedded/embedded.ts'
+import { monotonicMs } from '../machine.ts'
+import { OWN_GROUP, owned } from '../processes.ts'
+import { ROOT } from '../root.ts'
 import {
   type Ensemble,
   ended,
@@ -23,7 +23,7 @@ import {
   type Shape,
   serversOf,
   THREE_VOTERS,
-} from './ensemble.js'
+} from './ensemble.ts'
 
 const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta.url)}`, import.meta.url))
 

@@ -1,8 +1,8 @@
 /** Reads and writes through ZooKeeper's protocol, spread over all servers. */
-import { closedLoop, type Load, type Window } from './closed-loop.js'
-import { create, get, NO_NODE, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'
-import { Session } from './session.js'
-import { pseudoRandom, VALUES, valueAt, valuesOf } from './values.js'
+import { closedLoop, type Load, type Window } from './closed-loop.ts'
+import { create, get, NO_NODE, NODE_EXISTS, type RequestFrame, set, sync } from './requests.ts'
+import { Session } from './session.ts'
+import { pseudoRandom, VALUES, valueAt, valuesOf } from './values.ts'
 
 const ROOT = '/bench'
 const KEYS = 1000

@@ -3,14 +3,14 @@
  * - They take turns in short slices, so a change in the machine's speed affects all of them.
  * - During a slice, the CPU time of this process is that of its library.
  */
-import { openConnect } from '../clients/connect.js'
-import type { Done, Driver } from '../clients/driver.js'
-import { openNative } from '../clients/native.js'
-import { openNodeZooKeeperClient } from '../clients/node-zookeeper-client.js'
-import { mergeDistributions } from '../statistics.js'
-import { closedLoop, type Load, type Window } from './closed-loop.js'
-import { create, NODE_EXISTS } from './requests.js'
-import { Session } from './session.js'
+import { openConnect } from '../clients/connect.ts'
+import type { Done, Driver } from '../clients/driver.ts'
+import { openNative } from '../clients/native.ts'
+import { openNodeZooKeeperClient } from '../clients/node-zookeeper-client.ts'
+import { mergeDistributions } from '../statistics.ts'
+import { closedLoop, type Load, type Window } from './closed-loop.ts'
+import { create, NODE_EXISTS } from './requests.ts'
+import { Session } from './session.ts'
 
 const drivers = {
   connect: openConnect,

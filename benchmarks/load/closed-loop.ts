@@ -1,8 +1,8 @@
 /** The closed loop of `vivarium bench`, with a warm-up that runs into the measurement, and the servers' CPU time. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Latencies } from '../../lib/cli/bench/latencies.js'
-import { closedLoop as keepInFlight, monotonicMs } from '../../lib/cli/bench/loops.js'
-import { cpuMs } from '../machine.js'
+import { Latencies } from '../../lib/cli/bench/latencies.ts'
+import { closedLoop as keepInFlight, monotonicMs } from '../../lib/cli/bench/loops.ts'
+import { cpuMs } from '../machine.ts'
 
 export interface Window {
   readonly inFlight: number

@@ -6,14 +6,14 @@
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ask } from '../ensembles/etcd.js'
-import { cpuMs, threadClock } from '../machine.js'
-import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.js'
-import { distribution } from '../statistics.js'
-import type { Load, Window } from './closed-loop.js'
-import { field, grpcMessage, numberField } from './grpc.js'
-import { PACED_BYTES, type PacedLoad, type PacedWrites } from './paced-writes.js'
-import { valueAt } from './values.js'
+import { ask } from '../ensembles/etcd.ts'
+import { cpuMs, threadClock } from '../machine.ts'
+import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.ts'
+import { distribution } from '../statistics.ts'
+import type { Load, Window } from './closed-loop.ts'
+import { field, grpcMessage, numberField } from './grpc.ts'
+import { PACED_BYTES, type PacedLoad, type PacedWrites } from './paced-writes.ts'
+import { valueAt } from './values.ts'
 
 const CONNECTIONS_MAX = 16
 /** h2load connects in its warm-up. */

@@ -1,7 +1,7 @@
 /** Creates many keys of etcd, with the same names and bytes as the znodes of fill.ts. */
-import { type Fill, filledPath } from './fill.js'
-import { field, GrpcConnection } from './grpc.js'
-import { valueAt } from './values.js'
+import { type Fill, filledPath } from './fill.ts'
+import { field, GrpcConnection } from './grpc.ts'
+import { valueAt } from './values.ts'
 
 /** The most operations that etcd takes in one transaction by default. */
 const PER_TRANSACTION = 128

@@ -3,9 +3,9 @@
  * - A session is a connection with a lease that it keeps alive.
  * - The watches of a server share one of its connections.
  */
-import { filledPath } from './fill.js'
-import { field, GrpcConnection, numberField } from './grpc.js'
-import type { Holding } from './holding.js'
+import { filledPath } from './fill.ts'
+import { field, GrpcConnection, numberField } from './grpc.ts'
+import type { Holding } from './holding.ts'
 
 const OPENING = 50
 const WATCHES = 1000

@@ -1,9 +1,9 @@
 /** One change to a znode that many sessions watch: how long until the last one is notified? */
-import { threadClock } from '../machine.js'
-import { openSessions } from './holding.js'
-import { create, get, NODE_EXISTS, set, sync } from './requests.js'
-import { Session } from './session.js'
-import { valueAt } from './values.js'
+import { threadClock } from '../machine.ts'
+import { openSessions } from './holding.ts'
+import { create, get, NODE_EXISTS, set, sync } from './requests.ts'
+import { Session } from './session.ts'
+import { valueAt } from './values.ts'
 
 const PATH = '/watched'
 

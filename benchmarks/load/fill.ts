@@ -1,8 +1,8 @@
 /** Creates many znodes of 100 bytes, a thousand below each parent. */
-import { eventually } from '../ensembles/ensemble.js'
-import { create, NODE_EXISTS } from './requests.js'
-import { Session } from './session.js'
-import { valueAt } from './values.js'
+import { eventually } from '../ensembles/ensemble.ts'
+import { create, NODE_EXISTS } from './requests.ts'
+import { Session } from './session.ts'
+import { valueAt } from './values.ts'
 
 const ROOT = '/filled'
 const PER_PARENT = 1000

@@ -3,9 +3,9 @@
  * - A server has one attempt at a time, so that the attempts do not load the servers that elect a leader.
  * - An attempt that hangs does not delay the next one for long.
  */
-import { monotonicMs } from '../machine.js'
-import { create, Flag } from './requests.js'
-import { Session } from './session.js'
+import { monotonicMs } from '../machine.ts'
+import { create, Flag } from './requests.ts'
+import { Session } from './session.ts'
 
 const PATH = '/first-write-'
 const AGAIN_AFTER_MS = 2

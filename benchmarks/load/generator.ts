@@ -3,19 +3,19 @@
  * It stays for all rounds, and is warm like the servers. Started by ../contest.ts; one job at a time.
  * Each kind of load has a file of its own in this folder.
  */
-import { type Calls, calls } from './calls.js'
-import type { ClientCalls } from './client-calls.js'
-import { type EtcdFill, etcdFill } from './etcd-fill.js'
-import { type EtcdHolding, etcdHolding } from './etcd-holding.js'
-import { type FanOut, fanOut } from './fan-out.js'
-import { type Fill, fill } from './fill.js'
-import { type FirstWrite, firstWrite } from './first-write.js'
-import { type Holding, holding } from './holding.js'
-import { type PacedWrites, pacedWrites } from './paced-writes.js'
-import { type PairedCalls, pairedCalls } from './paired-calls.js'
-import { type SessionStarts, sessionStarts } from './session-starts.js'
-import { type SteadyWrites, steadyWrites } from './steady-writes.js'
-import { type Visibility, visibility } from './visibility.js'
+import { type Calls, calls } from './calls.ts'
+import type { ClientCalls } from './client-calls.ts'
+import { type EtcdFill, etcdFill } from './etcd-fill.ts'
+import { type EtcdHolding, etcdHolding } from './etcd-holding.ts'
+import { type FanOut, fanOut } from './fan-out.ts'
+import { type Fill, fill } from './fill.ts'
+import { type FirstWrite, firstWrite } from './first-write.ts'
+import { type Holding, holding } from './holding.ts'
+import { type PacedWrites, pacedWrites } from './paced-writes.ts'
+import { type PairedCalls, pairedCalls } from './paired-calls.ts'
+import { type SessionStarts, sessionStarts } from './session-starts.ts'
+import { type SteadyWrites, steadyWrites } from './steady-writes.ts'
+import { type Visibility, visibility } from './visibility.ts'
 
 export type Job =
   | Calls
@@ -47,7 +47,7 @@ function run(job: Job): Promise<unknown> {
       return calls(job)
     case 'clientCalls':
       // Only this load needs the library in its process.
-      return import('./client-calls.js').then(({ clientCalls }) => clientCalls(job))
+      return import('./client-calls.ts').then(({ clientCalls }) => clientCalls(job))
     case 'etcdFill':
       return etcdFill(job)
     case 'etcdHolding':

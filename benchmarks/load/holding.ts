@@ -1,7 +1,7 @@
 /** Sessions or watches that stay until the next such job, so that the memory of the servers can be measured. */
-import { filledPath } from './fill.js'
-import { get } from './requests.js'
-import { Session } from './session.js'
+import { filledPath } from './fill.ts'
+import { get } from './requests.ts'
+import { Session } from './session.ts'
 
 /** Sessions that are opened at the same time. */
 const OPENING = 50

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
-import { openLoop, type Pace } from './open-loop.js'
+import { openLoop, type Pace } from './open-loop.ts'
 
 const CONNECTIONS = 8
 const REQUEST = 'GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'

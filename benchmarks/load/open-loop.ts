@@ -1,5 +1,5 @@
 /** The open loop of `vivarium bench`, for a number of calls that must all succeed. */
-import { openLoop as keepPace, monotonicMs } from '../../lib/cli/bench/loops.js'
+import { openLoop as keepPace, monotonicMs } from '../../lib/cli/bench/loops.ts'
 
 export interface Pace {
   readonly perSecond: number

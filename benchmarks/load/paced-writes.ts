@@ -1,9 +1,9 @@
 /** Writes of 100 bytes to one znode at a fixed pace, through one session on each of the hosts. */
-import { threadClock } from '../machine.js'
-import { openLoop, type Pace } from './open-loop.js'
-import { create, NODE_EXISTS, set } from './requests.js'
-import { Session } from './session.js'
-import { valueAt } from './values.js'
+import { threadClock } from '../machine.ts'
+import { openLoop, type Pace } from './open-loop.ts'
+import { create, NODE_EXISTS, set } from './requests.ts'
+import { Session } from './session.ts'
+import { valueAt } from './values.ts'
 
 const PATH = '/paced'
 export const PACED_BYTES = 100

@@ -3,8 +3,8 @@
  * - Both get the same number of calls at the same pace, so a change in the machine's speed affects both.
  * - Each is called first in every second wave.
  */
-import { cpuMs } from '../machine.js'
-import { type Caller, type Calls, openCaller } from './calls.js'
+import { cpuMs } from '../machine.ts'
+import { type Caller, type Calls, openCaller } from './calls.ts'
 
 const WARM_IN_FLIGHT = 512
 const WARM_MS = 2000

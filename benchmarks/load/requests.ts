@@ -1,10 +1,10 @@
 /** Requests of ZooKeeper's protocol as frames, encoded once and sent often. */
 
-import { ZERO } from '../../lib/model/zxid.js'
-import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../lib/zookeeper/jute/records.js'
-import type { Jute } from '../../lib/zookeeper/jute/schema.js'
-import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
+import { ZERO } from '../../lib/model/zxid.ts'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../lib/zookeeper/jute/records.ts'
+import type { Jute } from '../../lib/zookeeper/jute/schema.ts'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.ts'
 
 /** A whole frame: length, xid (filled in when it is sent), type, body. */
 export type RequestFrame = Buffer

@@ -1,6 +1,6 @@
 /** Opens sessions as fast as the servers allow. */
-import { cpuMs } from '../machine.js'
-import { Session } from './session.js'
+import { cpuMs } from '../machine.ts'
+import { Session } from './session.ts'
 
 export interface SessionStarts {
   readonly kind: 'sessionStarts'

@@ -3,10 +3,10 @@
  * Requests are pipelined, go out in one write per turn of the event loop, and are answered in order.
  */
 import { connect, type Socket } from 'node:net'
-import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
-import { connectResponse } from '../../lib/zookeeper/jute/records.js'
-import { type Credentials, connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.js'
+import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.ts'
+import { connectResponse } from '../../lib/zookeeper/jute/records.ts'
+import { type Credentials, connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.ts'
 
 /** The code of an answer that did not come: the connection ended. */
 const CONNECTION_LOSS = -4

@@ -1,7 +1,7 @@
 /** Writes without a pause for some time, whatever happens to the servers: a lost connection is opened again. */
-import { monotonicMs } from '../machine.js'
-import { create, NODE_EXISTS, set } from './requests.js'
-import { Session } from './session.js'
+import { monotonicMs } from '../machine.ts'
+import { create, NODE_EXISTS, set } from './requests.ts'
+import { Session } from './session.ts'
 
 const PATH = '/steady'
 const LANES = 32

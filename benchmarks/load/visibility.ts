@@ -1,7 +1,7 @@
 /** How soon is an acknowledged write seen on the other servers? A reader on each polls until it sees the write. */
-import { distribution } from '../statistics.js'
-import { create, get, NODE_EXISTS, set, sync } from './requests.js'
-import { Session } from './session.js'
+import { distribution } from '../statistics.ts'
+import { create, get, NODE_EXISTS, set, sync } from './requests.ts'
+import { Session } from './session.ts'
 
 const PATH = '/seen'
 

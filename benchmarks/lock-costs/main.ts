@@ -10,11 +10,11 @@ import { once } from 'node:events'
 import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { cpuMs, hardware } from '../machine.js'
-import { endAllAtExit, OWN_GROUP, owned, temporaryFolder } from '../processes.js'
-import { ROOT } from '../root.js'
-import type { Order, Row } from './member.js'
-import type { Costs } from './threads.js'
+import { cpuMs, hardware } from '../machine.ts'
+import { endAllAtExit, OWN_GROUP, owned, temporaryFolder } from '../processes.ts'
+import { ROOT } from '../root.ts'
+import type { Order, Row } from './member.ts'
+import type { Costs } from './threads.ts'
 
 const MEMBERS = 3
 const ROWS: readonly Row[] = ['contended', 'new-names', 'one-by-one']

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type * as Library from '../../lib/index.js'
-import type * as Recipes from '../../lib/recipes/index.js'
-import { bothThreads, type Costs, countCosts, profile } from './threads.js'
+import type * as Library from '../../lib/index.ts'
+import type * as Recipes from '../../lib/recipes/index.ts'
+import { bothThreads, type Costs, countCosts, profile } from './threads.ts'
 
 export type Row = keyof typeof rows
 export type Order =

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { ROOT } from '../root.js'
+import { ROOT } from '../root.ts'
 
 const FOLDER = join(ROOT, 'benchmarks/peers/clients')
 

@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../root.js'
-import { ZOOKEEPER } from './installed.js'
+import { ROOT } from '../root.ts'
+import { ZOOKEEPER } from './installed.ts'
 
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
 

@@ -1,7 +1,7 @@
 /** Finds the contestants that install.ts has installed. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { ROOT } from '../root.js'
+import { ROOT } from '../root.ts'
 
 const FOLDER = join(ROOT, 'node_modules/.cache/bench-peers')
 /** A release of ZooKeeper, with its jars in `lib`. */

@@ -3,11 +3,11 @@
  * The second argument `thread` gives the peer a thread.
  * It prints a `Started` as JSON. It imports nothing before that write, except the package.
  */
-import type { Started } from '../starts.js'
+import type { Started } from '../starts.ts'
 
 const [dataDir, mode] = process.argv.slice(2)
 if (dataDir !== undefined) {
-  const { json, Peer, start } = await import('../../lib/index.js')
+  const { json, Peer, start } = await import('../../lib/index.ts')
   // The guard also runs this with commits that have no `start`.
   const zk =
     start === undefined

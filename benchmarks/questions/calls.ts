@@ -1,12 +1,12 @@
 /** One load of reads and writes, given to all contestants in turn. The questions on calls are made of it. */
-import type { Contest } from '../contest.js'
-import type { Contestant } from '../contestants.js'
-import { leaderLast } from '../ensembles/ensemble.js'
-import type { Calls } from '../load/calls.js'
-import type { Load } from '../load/closed-loop.js'
-import { etcdCalls } from '../load/etcd-calls.js'
-import type { Figure } from '../question.js'
-import { mergeDistributions, QUANTILES } from '../statistics.js'
+import type { Contest } from '../contest.ts'
+import type { Contestant } from '../contestants.ts'
+import { leaderLast } from '../ensembles/ensemble.ts'
+import type { Calls } from '../load/calls.ts'
+import type { Load } from '../load/closed-loop.ts'
+import { etcdCalls } from '../load/etcd-calls.ts'
+import type { Figure } from '../question.ts'
+import { mergeDistributions, QUANTILES } from '../statistics.ts'
 
 export const sizeText = (bytes: number): string => (bytes === 1024 ? '1 KiB' : `${bytes} B`)
 

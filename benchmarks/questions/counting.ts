@@ -4,11 +4,11 @@
  * - Two ensembles get the same writes at the same time.
  * - Each round has new processes, because two of the same program differ by some percent.
  */
-import type { Contest } from '../contest.js'
-import { leaderLast, THREE_VOTERS } from '../ensembles/ensemble.js'
-import { startVivarium } from '../ensembles/vivarium.js'
-import { removeFolder, temporaryFolder } from '../processes.js'
-import type { Figure, Question } from '../question.js'
+import type { Contest } from '../contest.ts'
+import { leaderLast, THREE_VOTERS } from '../ensembles/ensemble.ts'
+import { startVivarium } from '../ensembles/vivarium.ts'
+import { removeFolder, temporaryFolder } from '../processes.ts'
+import type { Figure, Question } from '../question.ts'
 
 /** Until the code of a write is compiled. */
 const WARM_CALLS = 80_000

@@ -1,7 +1,7 @@
 /** Question: what do metrics and tracing cost a write? */
-import { instrumentCosts, SETTINGS, type Setting } from '../load/embedded/instruments.js'
-import { removeFolder, temporaryFolder } from '../processes.js'
-import type { Figure, Question } from '../question.js'
+import { instrumentCosts, SETTINGS, type Setting } from '../load/embedded/instruments.ts'
+import { removeFolder, temporaryFolder } from '../processes.ts'
+import type { Figure, Question } from '../question.ts'
 
 const CYCLES = 60
 const TURNS_IN_MEASUREMENT = 20

@@ -1,6 +1,6 @@
 /** Question: how many calls a second, if most of them read? */
-import type { Figure, Question } from '../question.js'
-import { measureCalls } from './calls.js'
+import type { Figure, Question } from '../question.ts'
+import { measureCalls } from './calls.ts'
 
 export const mixed: Question = {
   name: 'mixed',

@@ -1,6 +1,6 @@
 /** Question: how many reads a second? */
-import type { Figure, Question } from '../question.js'
-import { measureCalls, sizeText } from './calls.js'
+import type { Figure, Question } from '../question.ts'
+import { measureCalls, sizeText } from './calls.ts'
 
 export const reads: Question = {
   name: 'reads',

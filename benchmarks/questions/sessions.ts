@@ -1,8 +1,8 @@
 /** Question: how many sessions can start in a second? */
 
-import type { Contestant } from '../contestants.js'
-import type { SessionStartsResult } from '../load/session-starts.js'
-import type { Question } from '../question.js'
+import type { Contestant } from '../contestants.ts'
+import type { SessionStartsResult } from '../load/session-starts.ts'
+import type { Question } from '../question.ts'
 
 const COUNT = 2000
 const IN_FLIGHT = 64

@@ -1,16 +1,16 @@
 /** Question: what does each transport cost? All peers are in this process and in memory, so only their links differ. */
 import { basename, join } from 'node:path'
-import { freePorts } from '../../lib/cli/bench/free-ports.js'
-import { Peer, type Transport } from '../../lib/index.js'
-import { ipc } from '../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../transports/memory/index.js'
-import { tcp } from '../../transports/tcp/index.js'
-import { inTurns } from '../contest.js'
-import type { Contestant } from '../contestants.js'
-import { closedLoop, type Load } from '../load/closed-loop.js'
-import { VALUES, valuesOf } from '../load/values.js'
-import { removeFolder, temporaryFolder } from '../processes.js'
-import type { Figure, FreshQuestion } from '../question.js'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { Peer, type Transport } from '../../lib/index.ts'
+import { ipc } from '../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../transports/memory/index.ts'
+import { tcp } from '../../transports/tcp/index.ts'
+import { inTurns } from '../contest.ts'
+import type { Contestant } from '../contestants.ts'
+import { closedLoop, type Load } from '../load/closed-loop.ts'
+import { VALUES, valuesOf } from '../load/values.ts'
+import { removeFolder, temporaryFolder } from '../processes.ts'
+import type { Figure, FreshQuestion } from '../question.ts'
 
 const IDS = [1, 2, 3]
 

@@ -1,7 +1,7 @@
 /** Question: how soon is an acknowledged write seen on all servers? */
-import type { Contestant } from '../contestants.js'
-import type { Question } from '../question.js'
-import { mergeDistributions, QUANTILES } from '../statistics.js'
+import type { Contestant } from '../contestants.ts'
+import type { Question } from '../question.ts'
+import { mergeDistributions, QUANTILES } from '../statistics.ts'
 
 const WRITES = 500
 const P99 = QUANTILES.indexOf(0.99)

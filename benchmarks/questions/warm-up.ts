@@ -2,11 +2,11 @@
  * The first load of new servers, until they have settled. Its beginning gives the cold figures.
  * Until the JIT compiler has run, a write takes vivarium and ZooKeeper several times as long.
  */
-import type { Contest } from '../contest.js'
-import type { Contestant } from '../contestants.js'
-import type { Figure } from '../question.js'
-import { type Settling, spansOf } from '../settling.js'
-import { turnsOf } from './calls.js'
+import type { Contest } from '../contest.ts'
+import type { Contestant } from '../contestants.ts'
+import type { Figure } from '../question.ts'
+import { type Settling, spansOf } from '../settling.ts'
+import { turnsOf } from './calls.ts'
 
 const LOAD = { id: 'warm-up', what: 'warming up', operation: 'set', bytes: 100, inFlight: 512 } as const
 const SPAN = 4

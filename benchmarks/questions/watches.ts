@@ -1,9 +1,9 @@
 /** Question: how long until the last of many watchers has been notified of a change? */
 
-import type { Contestant } from '../contestants.js'
-import type { FanOutResult } from '../load/fan-out.js'
-import type { Figure, Question } from '../question.js'
-import { median } from '../statistics.js'
+import type { Contestant } from '../contestants.ts'
+import type { FanOutResult } from '../load/fan-out.ts'
+import type { Figure, Question } from '../question.ts'
+import { median } from '../statistics.ts'
 
 const CHANGES = 10
 

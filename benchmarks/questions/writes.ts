@@ -1,7 +1,7 @@
 /** Questions: how many durable writes a second, and what does one cost? */
-import type { Contest } from '../contest.js'
-import type { Figure, Question } from '../question.js'
-import { measureCalls, sizeText } from './calls.js'
+import type { Contest } from '../contest.ts'
+import type { Figure, Question } from '../question.ts'
+import { measureCalls, sizeText } from './calls.ts'
 
 export const writes: Question = {
   name: 'writes',

@@ -1,6 +1,6 @@
 /** Plots of horizontal bars, in the frame and style of `vivarium bench`. */
-import { readable } from '../../lib/cli/bench/report/numbers.js'
-import { asText, COLOURS, FRAME, figure, text } from '../../lib/cli/bench/report/plots.js'
+import { readable } from '../../lib/cli/bench/report/numbers.ts'
+import { asText, COLOURS, FRAME, figure, text } from '../../lib/cli/bench/report/plots.ts'
 
 const LEFT = 90
 const TOP = 6

@@ -3,10 +3,10 @@
  * - The ratio is the quotient of the medians. They are not rounded, so it lies within the range of the rounds.
  * - In a row with the minimal ensemble, the ratio is to that one.
  */
-import { rounded } from '../../lib/cli/bench/report/numbers.js'
-import { CONTESTANTS, type Contestant } from '../contestants.js'
-import type { Figure } from '../question.js'
-import { median } from '../statistics.js'
+import { rounded } from '../../lib/cli/bench/report/numbers.ts'
+import { CONTESTANTS, type Contestant } from '../contestants.ts'
+import type { Figure } from '../question.ts'
+import { median } from '../statistics.ts'
 
 /** The first of these that has a figure stands for vivarium. */
 const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'flags']

@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Result } from '../../lib/cli/bench/measure.js'
-import { PLOT_STYLE } from '../../lib/cli/bench/report/html.js'
-import { latencyOverTime } from '../../lib/cli/bench/report/page.js'
-import { FRAME, text } from '../../lib/cli/bench/report/plots.js'
-import { hardware } from '../machine.js'
-import { ROOT } from '../root.js'
+import type { Result } from '../../lib/cli/bench/measure.ts'
+import { PLOT_STYLE } from '../../lib/cli/bench/report/html.ts'
+import { latencyOverTime } from '../../lib/cli/bench/report/page.ts'
+import { FRAME, text } from '../../lib/cli/bench/report/plots.ts'
+import { hardware } from '../machine.ts'
+import { ROOT } from '../root.ts'
 
 const FILE = 'docs/images/bench.svg'
 const WORDS = ['bench', 'write', '--store', '--rate', '300', '--kill-leader']

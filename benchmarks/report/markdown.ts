@@ -7,10 +7,10 @@
  * - `run` names the command, the machine and the programs behind those figures.
  * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
-import type { Figure } from '../question.js'
-import { type Row, rowsOf, shown } from './comparisons.js'
-import type { Report } from './page.js'
-import { type Column, cellsOf, figureText, IN_WORDS, UNSETTLED } from './table.js'
+import type { Figure } from '../question.ts'
+import { type Row, rowsOf, shown } from './comparisons.ts'
+import type { Report } from './page.ts'
+import { type Column, cellsOf, figureText, IN_WORDS, UNSETTLED } from './table.ts'
 
 const PLACE = /^<!-- (figures|cpu|sizes|summary|run): (.*) -->\n[\s\S]*?^<!-- end -->$/gm
 const COLUMNS = 120

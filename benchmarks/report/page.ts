@@ -1,14 +1,14 @@
 /** The report as one HTML page that needs no other file: ratios, plots, and all figures. */
-import { documentOf, paragraph, section, table } from '../../lib/cli/bench/report/html.js'
-import { readable } from '../../lib/cli/bench/report/numbers.js'
-import { lines, percentiles, type Series } from '../../lib/cli/bench/report/plots.js'
-import { CONTESTANTS, type Contestant } from '../contestants.js'
-import type { Figure } from '../question.js'
-import { median } from '../statistics.js'
-import { type Bar, comparison, stacked } from './bars.js'
-import { rowsOf } from './comparisons.js'
-import { style } from './style.js'
-import { byTable, cellsOf, cpuText, figureText, peersAhead } from './table.js'
+import { documentOf, paragraph, section, table } from '../../lib/cli/bench/report/html.ts'
+import { readable } from '../../lib/cli/bench/report/numbers.ts'
+import { lines, percentiles, type Series } from '../../lib/cli/bench/report/plots.ts'
+import { CONTESTANTS, type Contestant } from '../contestants.ts'
+import type { Figure } from '../question.ts'
+import { median } from '../statistics.ts'
+import { type Bar, comparison, stacked } from './bars.ts'
+import { rowsOf } from './comparisons.ts'
+import { style } from './style.ts'
+import { byTable, cellsOf, cpuText, figureText, peersAhead } from './table.ts'
 
 export interface Report {
   /** The hardware and Node.js. */

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ROOT } from '../root.js'
-import { filledPage } from './markdown.js'
-import type { Report } from './page.js'
+import { ROOT } from '../root.ts'
+import { filledPage } from './markdown.ts'
+import type { Report } from './page.ts'
 
 const PAGES = ['README.md', 'benchmarks/README.md']
 

@@ -1,5 +1,5 @@
 /** What the report's page adds to the style of `vivarium bench`: a colour for each contestant, and bars. */
-import { CONTESTANTS, SHAPES } from '../contestants.js'
+import { CONTESTANTS, SHAPES } from '../contestants.ts'
 
 export const style = `
 :root { --connect: var(--vivarium); --node-zookeeper-client: #9a6fd0; --zookeeper-native: #b08a1e; --Redis: #d0506a;

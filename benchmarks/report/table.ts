@@ -1,9 +1,9 @@
 /** The figures as tables: the cells that every form of the report shares, and the form for a terminal. */
-import { inColumns, readable } from '../../lib/cli/bench/report/numbers.js'
-import { CONTESTANTS, type Contestant, LIBRARIES } from '../contestants.js'
-import type { Figure } from '../question.js'
-import { median } from '../statistics.js'
-import { type Ratio, type Row, rowsOf, shown } from './comparisons.js'
+import { inColumns, readable } from '../../lib/cli/bench/report/numbers.ts'
+import { CONTESTANTS, type Contestant, LIBRARIES } from '../contestants.ts'
+import type { Figure } from '../question.ts'
+import { median } from '../statistics.ts'
+import { type Ratio, type Row, rowsOf, shown } from './comparisons.ts'
 
 export const UNSETTLED = '† Its warm-up had not settled within the limit of `--settle`.'
 

@@ -10,8 +10,8 @@ import { pathToFileURL } from 'node:url'
 import { type Client, connect, json, op, Peer, sharedMap, start, syncFolder } from 'vivarium'
 import { Counter, IdAllocator, Queue, Topic } from 'vivarium/recipes'
 import * as z from 'zod'
-import { startPostgres } from '../ensembles/postgres.js'
-import { endAllAtExit, removeFolder, temporaryFolder } from '../processes.js'
+import { startPostgres } from '../ensembles/postgres.ts'
+import { endAllAtExit, removeFolder, temporaryFolder } from '../processes.ts'
 
 /** Prepares `count` items below the path, and resolves with the work that is timed. */
 type Call = (zk: Client<unknown>, path: string, count: number) => Promise<() => Promise<unknown>>

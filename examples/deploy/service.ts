@@ -3,7 +3,7 @@ import cluster from 'node:cluster'
 import { networkInterfaces } from 'node:os'
 import { start } from 'vivarium'
 import { untilShutdown } from 'vivarium/recipes'
-import { DRAIN_MS, serve } from './http-api.js'
+import { DRAIN_MS, serve } from './http-api.ts'
 
 const zk = await start({ stopOnSignal: true })
 

@@ -6,9 +6,9 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { type JobOptions, parseOptions } from './options.js'
-import { type FromMember, MEMBER_IDS, type MemberStatus, type ToMember } from './protocol.js'
-import { Screen, type StatusLine } from './screen.js'
+import { type JobOptions, parseOptions } from './options.ts'
+import { type FromMember, MEMBER_IDS, type MemberStatus, type ToMember } from './protocol.ts'
+import { Screen, type StatusLine } from './screen.ts'
 
 const END_LIMIT_MS = 15_000
 /** Long enough for the session of the frozen member to expire. */

@@ -14,9 +14,9 @@ import { skip } from 'rxjs'
 import { type Client, type FolderPass, json, Peer, syncFolder } from 'vivarium'
 import { Group, lead } from 'vivarium/recipes'
 import { tcp } from 'vivarium/transports/tcp'
-import { describeChanges } from './json-changes.js'
-import type { JobOptions } from './options.js'
-import { type FromMember, MEMBER_IDS, type ToMember } from './protocol.js'
+import { describeChanges } from './json-changes.ts'
+import type { JobOptions } from './options.ts'
+import { type FromMember, MEMBER_IDS, type ToMember } from './protocol.ts'
 
 const SYNC_EVERY_MS = 100
 

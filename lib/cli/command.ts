@@ -5,12 +5,12 @@
  * Every start loads every declaration, so a command imports a peer, a storage or a recipe lazily, inside `run`.
  */
 import type { Readable } from 'node:stream'
-import type { Client } from '../client/client.js'
-import type { ClientOptions } from '../client/values/client-options.js'
-import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
-import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
-import type { Output } from './output.js'
-import type { Stop } from './stop-signal.js'
+import type { Client } from '../client/client.ts'
+import type { ClientOptions } from '../client/values/client-options.ts'
+import { type ErrorCode, ZooKeeperError } from '../model/errors.ts'
+import type { ConnectOptions } from '../zookeeper/client/connect-options.ts'
+import type { Output } from './output.ts'
+import type { Stop } from './stop-signal.ts'
 
 /** What an argument names, or the list of its allowed values. */
 export type WordKind = 'znode' | 'file' | 'command' | readonly string[]

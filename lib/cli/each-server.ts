@@ -1,12 +1,12 @@
 /** For a request that only some servers of an ensemble know. */
-import type { Client } from '../client/client.js'
-import { except } from '../client/session/reply-error.js'
-import { formatServer, isStoreUrl, parseConnectString } from '../zookeeper/client/connect-string.js'
-import { openConnection } from '../zookeeper/client/open-connection.js'
-import { systemDependencies } from '../zookeeper/client/system-dependencies.js'
-import type { Endpoint } from '../zookeeper/client/wire-dependencies.js'
-import type { Connection } from './command.js'
-import { withMembers } from './fleet-connection.js'
+import type { Client } from '../client/client.ts'
+import { except } from '../client/session/reply-error.ts'
+import { formatServer, isStoreUrl, parseConnectString } from '../zookeeper/client/connect-string.ts'
+import { openConnection } from '../zookeeper/client/open-connection.ts'
+import { systemDependencies } from '../zookeeper/client/system-dependencies.ts'
+import type { Endpoint } from '../zookeeper/client/wire-dependencies.ts'
+import type { Connection } from './command.ts'
+import { withMembers } from './fleet-connection.ts'
 
 interface PinnedServer {
   readonly name: string

@@ -3,8 +3,8 @@
  * docs/reference/command-line.md has the same table.
  */
 import { constants } from 'node:os'
-import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
-import { OutputFailed } from './output.js'
+import { type ErrorCode, ZooKeeperError } from '../model/errors.ts'
+import { OutputFailed } from './output.ts'
 
 const REFUSED = 6
 export const USAGE = 64

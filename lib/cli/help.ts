@@ -1,8 +1,8 @@
 /** Generates the `--help` texts from the command declarations. */
-import { type Command, type CommandTable, commandsOf, type Flag } from './command.js'
-import { exitCodes } from './exit-codes.js'
-import { aligned } from './output.js'
-import { connectionFlags, variableOf } from './server-flags.js'
+import { type Command, type CommandTable, commandsOf, type Flag } from './command.ts'
+import { exitCodes } from './exit-codes.ts'
+import { aligned } from './output.ts'
+import { connectionFlags, variableOf } from './server-flags.ts'
 
 /** @example usageOf(set) // 'set PATH [VALUE]' */
 export function usageOf(command: Command): string {

@@ -1,9 +1,9 @@
 /** Reads a command's input from a file, a pipe or standard input. */
 import { createReadStream, readFileSync } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
-import { ZooKeeperError } from '../model/errors.js'
-import { EncodingError, secretTextOf, textOf } from '../platform/text-file.js'
-import type { Call } from './command.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { EncodingError, secretTextOf, textOf } from '../platform/text-file.ts'
+import type { Call } from './command.ts'
 
 /** Bounds the memory for an endless input. Far above the 1 MB that a server accepts by default. */
 const INPUT_BYTES_MAX = 64 * 1024 * 1024

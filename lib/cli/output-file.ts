@@ -2,8 +2,8 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import { refuse } from './command.js'
-import { unreadable } from './input.js'
+import { refuse } from './command.ts'
+import { unreadable } from './input.ts'
 
 const START_BYTES = 512
 

@@ -7,8 +7,8 @@
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
 import type { Writable } from 'node:stream'
-import { formatId } from '../model/ids.js'
-import { stringifyWith } from '../model/json-form.js'
+import { formatId } from '../model/ids.ts'
+import { stringifyWith } from '../model/json-form.ts'
 
 export type OutStream = Writable & { readonly isTTY?: boolean }
 

@@ -4,8 +4,8 @@
  */
 import { posix } from 'node:path'
 import { parseArgs } from 'node:util'
-import { validatePathForCreate } from '../model/tree/path.js'
-import { nearest } from '../platform/nearest.js'
+import { validatePathForCreate } from '../model/tree/path.ts'
+import { nearest } from '../platform/nearest.ts'
 import {
   type Call,
   type Command,
@@ -15,8 +15,8 @@ import {
   type Operand,
   refuse,
   type Syntax,
-} from './command.js'
-import { durationMs } from './duration.js'
+} from './command.ts'
+import { durationMs } from './duration.ts'
 
 export type Parsed<S = Command> = Pick<Call, 'operands' | 'isLastLiteral' | 'flags' | 'program'> & {
   readonly command: S

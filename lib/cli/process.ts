@@ -1,11 +1,11 @@
 /** Runs a command with the streams and signals of the process. */
 
-import { RELEASE } from '../model/release.js'
-import { commandTable } from './command-table.js'
-import { exitCodeOfSignal, USAGE } from './exit-codes.js'
-import { overview } from './help.js'
-import { run } from './run.js'
-import { listenForStop, type Stop } from './stop-signal.js'
+import { RELEASE } from '../model/release.ts'
+import { commandTable } from './command-table.ts'
+import { exitCodeOfSignal, USAGE } from './exit-codes.ts'
+import { overview } from './help.ts'
+import { run } from './run.ts'
+import { listenForStop, type Stop } from './stop-signal.ts'
 
 const READER_WAIT_MS = 1000
 

@@ -1,16 +1,16 @@
 /** The flags of commands that connect to a server. Each overrides a variable. No message shows a secret. */
 
-import { ZooKeeperError } from '../model/errors.js'
-import { wholeNumber } from '../platform/option-checks.js'
-import { whyUnreadable } from '../platform/secret-files.js'
-import { isMisread, MISREAD } from '../platform/text-file.js'
-import { withDefaultFolder } from '../start/folder/default-folder.js'
-import { clientOptions } from '../start/remote-ensemble.js'
-import { secretOf } from '../start/secret-variables.js'
-import { type VariableName, Variables } from '../start/variables.js'
-import { isStoreUrl } from '../zookeeper/client/connect-string.js'
-import { type Connection, type Flags, type FlagValues, refuse } from './command.js'
-import { contentOf, linesOf, secretIn } from './input.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { wholeNumber } from '../platform/option-checks.ts'
+import { whyUnreadable } from '../platform/secret-files.ts'
+import { isMisread, MISREAD } from '../platform/text-file.ts'
+import { withDefaultFolder } from '../start/folder/default-folder.ts'
+import { clientOptions } from '../start/remote-ensemble.ts'
+import { secretOf } from '../start/secret-variables.ts'
+import { type VariableName, Variables } from '../start/variables.ts'
+import { isStoreUrl } from '../zookeeper/client/connect-string.ts'
+import { type Connection, type Flags, type FlagValues, refuse } from './command.ts'
+import { contentOf, linesOf, secretIn } from './input.ts'
 
 export const DEFAULT_SERVER = '127.0.0.1:2181'
 const DEFAULT_TIMEOUT_MS = 10_000
@@ -106,7 +106,7 @@ export async function chooseConnection(
     return { server: defaultServer, options }
   }
   if (!hasStore) refuse(`this command needs --server or VIVARIUM_CONNECT, like ${DEFAULT_SERVER}, or VIVARIUM_STORE`)
-  const { localOrStore, storeConnection } = await import('./fleet-connection.js')
+  const { localOrStore, storeConnection } = await import('./fleet-connection.ts')
   if (defaultServer === undefined) return storeConnection(variables, options)
   return localOrStore({ server: defaultServer, options }, variables, signal)
 }

@@ -1,6 +1,6 @@
 /** The author of the changes that the command makes. */
 import { hostname, userInfo } from 'node:os'
-import { cleanAuthor } from '../model/author.js'
+import { cleanAuthor } from '../model/author.ts'
 
 /** @example userAuthor(process.env) // 'alice@laptop' */
 export function userAuthor({ SUDO_USER, USER }: NodeJS.ProcessEnv): string | undefined {

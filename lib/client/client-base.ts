@@ -1,5 +1,5 @@
 /** The base class of `Client`, with a stand-in for each member until client.ts is loaded. See known-class.ts. */
-import { knownClass } from '../platform/known-class.js'
+import { knownClass } from '../platform/known-class.ts'
 
 export const clientMembers = {
   create: 'method',

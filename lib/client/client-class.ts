@@ -3,8 +3,8 @@
  * Importing it loads neither the client's code nor RxJS.
  */
 
-import type { Client as LoadedClient } from './client.js'
-import { ClientClass } from './client-base.js'
+import type { Client as LoadedClient } from './client.ts'
+import { ClientClass } from './client-base.ts'
 
 export type Client<T = Uint8Array> = LoadedClient<T>
 /**

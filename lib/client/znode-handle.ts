@@ -1,12 +1,12 @@
 /** The handle that `client.at(path)` returns. */
 import type { Observable } from 'rxjs'
-import type { ClientReads, Data } from './api/reads.js'
-import type { ClientStreams } from './api/streams.js'
-import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions, UpsertOptions } from './api/writes.js'
-import type { ReadOptions } from './calls/freshness.js'
-import type { ChildrenState, DataState, ExistsState } from './streams/streams.js'
-import type { CallOptions } from './values/client-options.js'
-import type { Stat } from './values/stat.js'
+import type { ClientReads, Data } from './api/reads.ts'
+import type { ClientStreams } from './api/streams.ts'
+import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions, UpsertOptions } from './api/writes.ts'
+import type { ReadOptions } from './calls/freshness.ts'
+import type { ChildrenState, DataState, ExistsState } from './streams/streams.ts'
+import type { CallOptions } from './values/client-options.ts'
+import type { Stat } from './values/stat.ts'
 
 type ZnodeCalls<T> = ClientReads<T> & ClientWrites<T> & ClientStreams<T>
 

@@ -4,11 +4,11 @@
  *   its log lacks.
  * - Applying may run ahead of the log. While a checkpoint is due, it pauses for one or two group commits.
  */
-import type { OperationNumber } from '../model/ids.js'
-import { isAfter, type Zxid } from '../model/zxid.js'
-import type { Outbox } from './outbox.js'
-import type { Replica } from './replica.js'
-import type { ZabLog } from './zab/zab-log.js'
+import type { OperationNumber } from '../model/ids.ts'
+import { isAfter, type Zxid } from '../model/zxid.ts'
+import type { Outbox } from './outbox.ts'
+import type { Replica } from './replica.ts'
+import type { ZabLog } from './zab/zab-log.ts'
 
 export class Checkpoints {
   readonly #outbox: Outbox

@@ -1,10 +1,10 @@
 /** Reads the status of a peer (peer-status.ts) from the parts of its core. It changes nothing. */
-import type { PeerId } from '../model/ids.js'
-import type { LeadershipStatus, PeerStatus } from './peer-status.js'
-import type { MemberLists } from './quorum/member-lists.js'
-import type { Roles } from './roles.js'
-import type { Service } from './service.js'
-import type { ZabLog } from './zab/zab-log.js'
+import type { PeerId } from '../model/ids.ts'
+import type { LeadershipStatus, PeerStatus } from './peer-status.ts'
+import type { MemberLists } from './quorum/member-lists.ts'
+import type { Roles } from './roles.ts'
+import type { Service } from './service.ts'
+import type { ZabLog } from './zab/zab-log.ts'
 
 export interface StatusParts {
   readonly self: PeerId

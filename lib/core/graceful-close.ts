@@ -3,11 +3,11 @@
  * 1. The peer stays while the other voters need it for a quorum.
  * 2. A leader waits until all its proposals are committed and acknowledged, so that the next leader has them.
  */
-import type { PeerId } from '../model/ids.js'
-import type { Outbox } from './outbox.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import type { Roles } from './roles.js'
-import type { Service } from './service.js'
+import type { PeerId } from '../model/ids.ts'
+import type { Outbox } from './outbox.ts'
+import type { ProtocolOptions } from './protocol-options.ts'
+import type { Roles } from './roles.ts'
+import type { Service } from './service.ts'
 
 export class GracefulClose {
   readonly #syncLimitMs: number

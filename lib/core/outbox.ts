@@ -3,14 +3,14 @@
  * a peer that leaves a role must not vote until its storage queue is empty (E6, ZOOKEEPER-4712).
  */
 
-import type { LinkId, OperationNumber } from '../model/ids.js'
-import type { Epochs } from '../model/messages/log-summary.js'
-import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.js'
-import type { Proposal } from '../model/messages/txn.js'
-import type { ReplacedZnode } from '../model/tree/history-piece.js'
-import type { ReplicaChanges } from '../model/tree/replica-image.js'
-import type { Zxid } from '../model/zxid.js'
-import type { Audited, Effect } from './effect.js'
+import type { LinkId, OperationNumber } from '../model/ids.ts'
+import type { Epochs } from '../model/messages/log-summary.ts'
+import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.ts'
+import type { Proposal } from '../model/messages/txn.ts'
+import type { ReplacedZnode } from '../model/tree/history-piece.ts'
+import type { ReplicaChanges } from '../model/tree/replica-image.ts'
+import type { Zxid } from '../model/zxid.ts'
+import type { Audited, Effect } from './effect.ts'
 
 export class Outbox {
   readonly #forgetLink: (link: LinkId) => boolean

@@ -1,7 +1,7 @@
-import type { LinkId, PeerId, SessionId } from '../model/ids.js'
-import type { DynamicConfig } from '../model/members/member-list.js'
-import type { RoleName } from '../model/messages/messages.js'
-import type { Zxid } from '../model/zxid.js'
+import type { LinkId, PeerId, SessionId } from '../model/ids.ts'
+import type { DynamicConfig } from '../model/members/member-list.ts'
+import type { RoleName } from '../model/messages/messages.ts'
+import type { Zxid } from '../model/zxid.ts'
 
 export type HandoverCause = 'slow-log' | 'low-disk' | 'full-heap' | 'stalls' | 'damaged-checkpoint'
 

@@ -3,15 +3,15 @@
  * - The entry has an epoch of its own, above all in which the other members may have entries.
  * - Nothing is removed from the log. After a crash, the same call completes what is missing.
  */
-import { NO_SESSION } from '../model/ids.js'
-import { type DynamicConfig, MEMBERS_PATH } from '../model/members/member-list.js'
-import type { Proposal } from '../model/messages/txn.js'
-import { isAfter, ZERO } from '../model/zxid.js'
-import type { Outbox } from './outbox.js'
-import type { Replica } from './replica.js'
-import { CONFIG_PATH } from './tree/digest.js'
-import type { EpochKeeper } from './zab/epochs.js'
-import type { ZabLog } from './zab/zab-log.js'
+import { NO_SESSION } from '../model/ids.ts'
+import { type DynamicConfig, MEMBERS_PATH } from '../model/members/member-list.ts'
+import type { Proposal } from '../model/messages/txn.ts'
+import { isAfter, ZERO } from '../model/zxid.ts'
+import type { Outbox } from './outbox.ts'
+import type { Replica } from './replica.ts'
+import { CONFIG_PATH } from './tree/digest.ts'
+import type { EpochKeeper } from './zab/epochs.ts'
+import type { ZabLog } from './zab/zab-log.ts'
 
 interface RecoveryEntryDependencies {
   readonly outbox: Outbox

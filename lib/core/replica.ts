@@ -8,14 +8,14 @@
  * - Images and changes are captured between two txns, so neither is fuzzy (Z27).
  */
 
-import { invariant } from '../model/invariant.js'
-import { addDigests, type StateDigest, sameDigest } from '../model/tree/digest.js'
-import type { ReplicaImage } from '../model/tree/replica-image.js'
-import type { Znode } from '../model/tree/znode.js'
-import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
-import { SessionTable } from './session/session-table.js'
-import { DataTree } from './tree/data-tree.js'
-import type { SharedChanges } from './tree/shared-znodes.js'
+import { invariant } from '../model/invariant.ts'
+import { addDigests, type StateDigest, sameDigest } from '../model/tree/digest.ts'
+import type { ReplicaImage } from '../model/tree/replica-image.ts'
+import type { Znode } from '../model/tree/znode.ts'
+import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.ts'
+import { SessionTable } from './session/session-table.ts'
+import { DataTree } from './tree/data-tree.ts'
+import type { SharedChanges } from './tree/shared-znodes.ts'
 
 const EPOCHS_KEPT = 16
 

@@ -4,19 +4,19 @@
  * - A state that does not match its digest is never served.
  */
 
-import { ZooKeeperError } from '../model/errors.js'
-import type { EnsembleConfig } from '../model/members/ensemble-config.js'
-import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../model/members/member-list.js'
-import { configText } from '../model/members/server-lines.js'
-import type { Proposal } from '../model/messages/txn.js'
-import type { ReplicaImage } from '../model/tree/replica-image.js'
-import type { Znode } from '../model/tree/znode.js'
-import { bytesOfData } from '../model/tree/znode-data.js'
-import { ZERO } from '../model/zxid.js'
-import { type Applied, applyTxn } from './operations/apply-txn.js'
-import { Replica } from './replica.js'
-import { LifetimeAges } from './tree/lifetime-ages.js'
-import { StateChecksums } from './zab/state-checksums.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import type { EnsembleConfig } from '../model/members/ensemble-config.ts'
+import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../model/members/member-list.ts'
+import { configText } from '../model/members/server-lines.ts'
+import type { Proposal } from '../model/messages/txn.ts'
+import type { ReplicaImage } from '../model/tree/replica-image.ts'
+import type { Znode } from '../model/tree/znode.ts'
+import { bytesOfData } from '../model/tree/znode-data.ts'
+import { ZERO } from '../model/zxid.ts'
+import { type Applied, applyTxn } from './operations/apply-txn.ts'
+import { Replica } from './replica.ts'
+import { LifetimeAges } from './tree/lifetime-ages.ts'
+import { StateChecksums } from './zab/state-checksums.ts'
 
 export const DIGEST_MISMATCH = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
 

@@ -3,16 +3,16 @@
  * A voter that is in every quorum has every committed write, and nothing more commits without it.
  * docs/internals/store.md shows that at most one voter goes on.
  */
-import { nextEpoch } from '../model/fence.js'
-import type { PeerId } from '../model/ids.js'
-import { withOnlyVoter } from '../model/members/changed-members.js'
-import { votersOf } from '../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../model/members/member-list.js'
-import { type Zxid, zxid } from '../model/zxid.js'
-import type { MemberLists } from './quorum/member-lists.js'
-import { quorumOf } from './quorum/quorum.js'
-import type { EpochKeeper } from './zab/epochs.js'
-import type { ZabLog } from './zab/zab-log.js'
+import { nextEpoch } from '../model/fence.ts'
+import type { PeerId } from '../model/ids.ts'
+import { withOnlyVoter } from '../model/members/changed-members.ts'
+import { votersOf } from '../model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../model/members/member-list.ts'
+import { type Zxid, zxid } from '../model/zxid.ts'
+import type { MemberLists } from './quorum/member-lists.ts'
+import { quorumOf } from './quorum/quorum.ts'
+import type { EpochKeeper } from './zab/epochs.ts'
+import type { ZabLog } from './zab/zab-log.ts'
 
 /** The versions of two lists of a voter that may go on alone. */
 export interface TieBreakClaim {

@@ -1,6 +1,6 @@
 /** The core's only timer (effect `wakeAt`). At most one timer is armed, and none after `cancel`. */
-import { bindContext } from '../platform/async-context.js'
-import type { Clock } from '../platform/clock.js'
+import { bindContext } from '../platform/async-context.ts'
+import type { Clock } from '../platform/clock.ts'
 
 export class Alarm {
   readonly #clock: Pick<Clock, 'now' | 'schedule'>

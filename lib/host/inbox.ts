@@ -6,7 +6,7 @@
  * - Completions and messages are always accepted. Completions are bounded by the operations that the peer has started,
  *   and links pause while the inbox is `congested`.
  */
-import type { Input } from '../core/input.js'
+import type { Input } from '../core/input.ts'
 
 const INBOX_CAPACITY = 65_536
 

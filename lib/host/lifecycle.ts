@@ -7,8 +7,8 @@
  * - A peer that cannot start goes from `opening` to `closed`. A peer that has ended keeps its state.
  * - A failed peer releases everything. close() is still allowed.
  */
-import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
-import { invariant } from '../model/invariant.js'
+import { type ErrorCode, ZooKeeperError } from '../model/errors.ts'
+import { invariant } from '../model/invariant.ts'
 
 /** The state of a peer, from opening to its end. */
 export type LifecycleState = 'opening' | 'running' | 'closing' | 'closed' | 'failed'

@@ -1,5 +1,5 @@
 /** The class behind `instanceof Peer`. Importing the package loads this file, but not the code of a peer. */
-import { knownClass } from '../platform/known-class.js'
+import { knownClass } from '../platform/known-class.ts'
 
 /** The members of `OpenedPeer`, except for the instance field `view`. peer.ts checks this list at compile time. */
 export const peerMembers = {

@@ -5,8 +5,8 @@
  * - Without a store there is no other evidence, so the vacant address of a member in memory counts as a proof.
  * - A hint may shorten a wait, or begin a change that a quorum commits. It never replaces an ensemble.
  */
-import type { ProcessState } from '../store/store.js'
-import type { JoinResponse } from './contracts/join-messages.js'
+import type { ProcessState } from '../store/store.ts'
+import type { JoinResponse } from './contracts/join-messages.ts'
 
 /** `vacant`: the address refuses connections, or another peer without data answers there. */
 export type AddressState = 'answers' | 'vacant' | 'silent'

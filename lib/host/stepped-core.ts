@@ -1,7 +1,7 @@
 /** The host's interface to the core: inputs go in, effects come out, and the rest is read-only. */
-import type { Effect } from '../core/effect.js'
-import type { Input, Now } from '../core/input.js'
-import type { PeerCore } from '../core/peer.js'
+import type { Effect } from '../core/effect.ts'
+import type { Input, Now } from '../core/input.ts'
+import type { PeerCore } from '../core/peer.ts'
 
 type Getters = 'status' | 'commitPoint' | 'replica' | 'log' | 'counts' | 'leadership' | 'marks'
 

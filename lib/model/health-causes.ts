@@ -5,8 +5,8 @@
  * - A code keeps its meaning in later releases, which may add codes. The wording of a message may change.
  * - Each code is a heading of docs/troubleshooting.md.
  */
-import type { ErrorCode } from './errors.js'
-import type { PeerId } from './ids.js'
+import type { ErrorCode } from './errors.ts'
+import type { PeerId } from './ids.ts'
 
 const nextSteps = {
   'not-running': 'Wait for the peer to open, or start it again',

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import { unlessThrows } from './errors.js'
+import { unlessThrows } from './errors.ts'
 
 /** As `String`, but it never throws, and shows the fields of an object. Nested objects often hold credentials. */
 export function textOf(thrown: unknown): string {

@@ -4,7 +4,7 @@
  * - A broken relation throws when this file loads, so every test fails.
  * - `DEFAULT_` is the default of an option. The relations do not bind the value that a user gives.
  */
-import { invariant } from './invariant.js'
+import { invariant } from './invariant.ts'
 
 /** Returns `ms`, which must be shorter than `limit`. @internal */
 export function below(ms: number, limit: number): number {

@@ -5,13 +5,13 @@
  * - It has no subscription, so there is nothing to close.
  * - It does not block on the thread of a peer: it answers when that has reported.
  */
-import { WAITS_FOR } from '../host/peer-class.js'
-import { type Reports, reportsOf } from '../host/status/peer-inspection.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { FAILED, failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.js'
-import { checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.js'
-import { forLater, type HttpResponse, isRead, isSent, respond } from './http-adapter.js'
-import { Readiness, type ReadinessOptions, readinessChecks } from './readiness.js'
+import { WAITS_FOR } from '../host/peer-class.ts'
+import { type Reports, reportsOf } from '../host/status/peer-inspection.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { FAILED, failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.ts'
+import { checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.ts'
+import { forLater, type HttpResponse, isRead, isSent, respond } from './http-adapter.ts'
+import { Readiness, type ReadinessOptions, readinessChecks } from './readiness.ts'
 
 /** The paths that `healthHandler` answers. */
 export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz', '/stopz'] as const)

@@ -1,8 +1,8 @@
 /** The entry point `vivarium/http`: routes to mount in `node:http`, express or fastify. */
 
-export { healthCodes } from '../model/health-causes.js'
-export { type AdminHandler, adminHandler } from './admin/admin-handler.js'
-export type { AdminOptions } from './admin/source.js'
+export { healthCodes } from '../model/health-causes.ts'
+export { type AdminHandler, adminHandler } from './admin/admin-handler.ts'
+export type { AdminOptions } from './admin/source.ts'
 export {
   type HasHealth,
   type HealthHandler,
@@ -11,7 +11,7 @@ export {
   type HealthSource,
   healthHandler,
   healthPaths,
-} from './health-handler.js'
-export type { HttpResponse, RawRequest, RawResponse } from './http-adapter.js'
-export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.js'
-export type { ReadinessOptions } from './readiness.js'
+} from './health-handler.ts'
+export type { HttpResponse, RawRequest, RawResponse } from './http-adapter.ts'
+export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.ts'
+export type { ReadinessOptions } from './readiness.ts'

@@ -5,10 +5,10 @@
  * - Its promise never rejects, since node:http would not handle that.
  */
 
-import { checkMetricsOptions, type MetricsOptions } from '../host/metrics/metrics-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { type HttpResponse, isRead, isSent, respond } from './http-adapter.js'
+import { checkMetricsOptions, type MetricsOptions } from '../host/metrics/metrics-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { type HttpResponse, isRead, isSent, respond } from './http-adapter.ts'
 
 /** Options of `metricsHandler`. */
 export type MetricsHandlerOptions = Omit<MetricsOptions, 'format'>

@@ -1,6 +1,6 @@
 /** The verdict of `/readyz`. It remembers what it has answered, so each process needs one of its own. */
-import { blockingCause, type Health, isOfEnsemble, withCause } from '../model/health-causes.js'
-import { aFunction, trueOrFalse } from '../platform/option-checks.js'
+import { blockingCause, type Health, isOfEnsemble, withCause } from '../model/health-causes.ts'
+import { aFunction, trueOrFalse } from '../platform/option-checks.ts'
 
 /** When `/readyz` answers 200. */
 export interface ReadinessOptions {

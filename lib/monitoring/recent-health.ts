@@ -1,9 +1,9 @@
 /** The health of a started client for a caller that can neither wait nor block on the peer's thread. */
-import { readRecent, reportsOf } from '../host/status/peer-inspection.js'
-import type { Health } from '../model/health-causes.js'
-import { systemClock } from '../platform/clock.js'
-import { pause } from '../platform/waits.js'
-import type { StartedClient } from '../start/started-client.js'
+import { readRecent, reportsOf } from '../host/status/peer-inspection.ts'
+import type { Health } from '../model/health-causes.ts'
+import { systemClock } from '../platform/clock.ts'
+import { pause } from '../platform/waits.ts'
+import type { StartedClient } from '../start/started-client.ts'
 
 const REFRESH_MS = 500
 

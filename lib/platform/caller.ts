@@ -4,7 +4,7 @@
  * Inside a promise's handler, V8 records the functions that await that promise. So a call captures no stack when it
  * begins, and only a failure pays for one.
  */
-import { ZooKeeperError } from '../model/errors.js'
+import { ZooKeeperError } from '../model/errors.ts'
 
 const FRAMES_MAX = 4
 /** Room in a stack for this package's own frames, which lie between an error and the application. */

@@ -4,9 +4,9 @@
  */
 import { uptime } from 'node:os'
 import { performance } from 'node:perf_hooks'
-import { TIMER_MS_MAX } from '../model/timing.js'
-import { type Stall, SuspendAwareClock } from './suspend-aware-clock.js'
-import { clearTimeout, setImmediate, setTimeout } from './timers.js'
+import { TIMER_MS_MAX } from '../model/timing.ts'
+import { type Stall, SuspendAwareClock } from './suspend-aware-clock.ts'
+import { clearTimeout, setImmediate, setTimeout } from './timers.ts'
 
 /** The client's only source of time: the host's clock, or virtual time in tests. */
 export interface ClientClock {

@@ -5,7 +5,7 @@
  *   no such gap, since their promises keep the order.
  * - Delivery is never synchronous with `push`.
  */
-import { nextTick, queueMicrotask } from './timers.js'
+import { nextTick, queueMicrotask } from './timers.ts'
 
 export class Deliveries<Item extends { readonly kind: string }> {
   readonly #deliver: (item: Item) => void

@@ -1,8 +1,8 @@
 /** Logs the failures of the application's callbacks at a bounded rate. `times` counts those of one line. */
-import { fieldOf } from '../model/errors.js'
-import { RateLimit } from '../model/rate-limit.js'
-import type { ClientClock } from './clock.js'
-import type { LogFields } from './logger.js'
+import { fieldOf } from '../model/errors.ts'
+import { RateLimit } from '../model/rate-limit.ts'
+import type { ClientClock } from './clock.ts'
+import type { LogFields } from './logger.ts'
 
 type Write = (message: string, fields: LogFields) => void
 

@@ -9,7 +9,7 @@
 import Module from 'node:module'
 import { isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { requireDescriptors } from './descriptors.js'
+import { requireDescriptors } from './descriptors.ts'
 
 /** The file that holds this code: this module, or an application's bundle. */
 const here = runningFile()

@@ -3,10 +3,10 @@
  *
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
-import { fieldOf, reasonIn, ZooKeeperError } from '../model/errors.js'
-import { textOf } from '../model/thrown-text.js'
-import { currentContext } from './async-context.js'
-import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.js'
+import { fieldOf, reasonIn, ZooKeeperError } from '../model/errors.ts'
+import { textOf } from '../model/thrown-text.ts'
+import { currentContext } from './async-context.ts'
+import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.ts'
 
 /** The values that come with a log message, by name. */
 export type LogFields = Readonly<Record<string, unknown>>

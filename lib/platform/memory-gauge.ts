@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
-import { heapFlag, oldSpaceMiB } from '../model/heap-flags.js'
-import { setImmediate } from './timers.js'
+import { heapFlag, oldSpaceMiB } from '../model/heap-flags.ts'
+import { setImmediate } from './timers.ts'
 
 export interface MemoryUse {
   readonly used: number

@@ -2,8 +2,8 @@
  * Refuses at the boot a framework that is too old for an integration. A range in `peerDependencies` would also fail the
  * install of an application that does not use the integration.
  */
-import { ZooKeeperError } from '../model/errors.js'
-import { requireInstalled } from './installed-package.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { requireInstalled } from './installed-package.ts'
 
 /**
  * Throws BAD_ARGUMENTS if some of these packages are installed beside vivarium, and all of them are too old.

@@ -4,7 +4,7 @@
  * - An error reads `NAME must be …` or `NAME is not an option`. It never shows the value, which may be a secret.
  * - One thrown error lists all that is wrong.
  */
-import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
+import { type ErrorCode, ZooKeeperError } from '../model/errors.ts'
 
 /** Returns what is wrong with a value, such as `must be true or false`, or undefined if it is valid. */
 export type Check = (value: unknown) => string | undefined

@@ -4,7 +4,7 @@
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os'
-import { isShortage } from './descriptors.js'
+import { isShortage } from './descriptors.ts'
 
 /** The limit as it was last read. Reading it needs a free descriptor. */
 let knownMax: number | undefined

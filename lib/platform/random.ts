@@ -3,7 +3,7 @@
  * Small draws are served from a pool, which saves a system call for each.
  */
 import { randomBytes } from 'node:crypto'
-import type { Random } from '../model/random.js'
+import type { Random } from '../model/random.ts'
 
 const POOL_BYTES = 4096
 

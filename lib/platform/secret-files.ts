@@ -1,6 +1,6 @@
 /** Reads the files that variables such as `VIVARIUM_SASL_FILE` name, once at a start. No error shows their content. */
 import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs'
-import { secretTextOf } from './text-file.js'
+import { secretTextOf } from './text-file.ts'
 
 /** Bounds the memory for an endless file. Kubernetes has the same limit for a secret. */
 const BYTES_MAX = 1024 * 1024

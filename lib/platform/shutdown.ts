@@ -8,14 +8,14 @@
 
 import type { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { ZooKeeperError } from '../model/errors.js'
-import { DEFAULT_DRAIN_MS, EXIT_AFTER_MS, STOP_WORK_MS } from '../model/timing.js'
-import { bindContext } from './async-context.js'
-import { awaitingCallers } from './caller.js'
-import { onFatalHangup } from './stopping/hangup.js'
-import { HttpDrain } from './stopping/http-drain.js'
-import { clearTimeout, setTimeout } from './timers.js'
-import { waitFor } from './waits.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { DEFAULT_DRAIN_MS, EXIT_AFTER_MS, STOP_WORK_MS } from '../model/timing.ts'
+import { bindContext } from './async-context.ts'
+import { awaitingCallers } from './caller.ts'
+import { onFatalHangup } from './stopping/hangup.ts'
+import { HttpDrain } from './stopping/http-drain.ts'
+import { clearTimeout, setTimeout } from './timers.ts'
+import { waitFor } from './waits.ts'
 
 /** The key of a started client's own `Shutdown`. It is registered, so another copy of this package finds it too. */
 export const SHUTDOWN = Symbol.for('vivarium.shutdown')

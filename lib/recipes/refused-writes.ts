@@ -1,8 +1,8 @@
 /** A worker outlasts a refusal for lack of space: its restart would meet the same one, and nothing would free space. */
-import { callbackLog } from '../client/session/callback.js'
-import type { ClientInternals } from '../client/session/client-internals.js'
-import { hasCode } from '../model/errors.js'
-import { sleep } from './lease/scope.js'
+import { callbackLog } from '../client/session/callback.ts'
+import type { ClientInternals } from '../client/session/client-internals.ts'
+import { hasCode } from '../model/errors.ts'
+import { sleep } from './lease/scope.ts'
 
 const PAUSE_MS = 1000
 

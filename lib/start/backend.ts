@@ -1,16 +1,16 @@
 /** What serves a started client: a peer in this process (own-peer.ts), or a remote ensemble (remote-ensemble.ts). */
-import type { Client } from '../client/client.js'
-import { internalsOf } from '../client/session/client-internals.js'
-import type { ClientOptions } from '../client/values/client-options.js'
-import type { PeerOptions } from '../host/options/peer-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import type { ThreadOfStart } from '../host/running-peer.js'
-import type { ZooKeeperError } from '../model/errors.js'
-import type { Health, HealthCause } from '../model/health-causes.js'
-import type { Logger } from '../platform/logger.js'
-import type { StartOptions } from './start-options.js'
-import type { Remote } from './started-client.js'
-import type { Environment, Variables } from './variables.js'
+import type { Client } from '../client/client.ts'
+import { internalsOf } from '../client/session/client-internals.ts'
+import type { ClientOptions } from '../client/values/client-options.ts'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import type { ThreadOfStart } from '../host/running-peer.ts'
+import type { ZooKeeperError } from '../model/errors.ts'
+import type { Health, HealthCause } from '../model/health-causes.ts'
+import type { Logger } from '../platform/logger.ts'
+import type { StartOptions } from './start-options.ts'
+import type { Remote } from './started-client.ts'
+import type { Environment, Variables } from './variables.ts'
 
 export interface Backend {
   readonly client: Client<unknown>

@@ -1,12 +1,12 @@
 /** The backend of a script that has the variables of a running service. It is a client of that service's peer. */
-import { ZooKeeperError } from '../model/errors.js'
-import { warningCause, withCause } from '../model/health-causes.js'
-import { systemClock } from '../platform/clock.js'
-import { pause } from '../platform/waits.js'
-import type { Backend, BackendDependencies } from './backend.js'
-import { isListening } from './local-sockets.js'
-import { openRemote } from './remote-ensemble.js'
-import { Variables } from './variables.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { warningCause, withCause } from '../model/health-causes.ts'
+import { systemClock } from '../platform/clock.ts'
+import { pause } from '../platform/waits.ts'
+import type { Backend, BackendDependencies } from './backend.ts'
+import { isListening } from './local-sockets.ts'
+import { openRemote } from './remote-ensemble.ts'
+import { Variables } from './variables.ts'
 
 const CHECK_MS = 1000
 /** A service that restarts is back within as many checks. */

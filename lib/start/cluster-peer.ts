@@ -1,10 +1,10 @@
 /** What `Peer.open` does in a process that may be a worker of node:cluster. */
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { clientAccess, type OpenedPeer } from '../host/peer.js'
-import { recentStatus } from '../host/status/peer-inspection.js'
-import { systemClock } from '../platform/clock.js'
-import { guardLogger, silentLogger } from '../platform/logger.js'
-import { rethrowWithRemedy, warnIfDisconnected } from '../platform/stopping/cluster-worker.js'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { clientAccess, type OpenedPeer } from '../host/peer.ts'
+import { recentStatus } from '../host/status/peer-inspection.ts'
+import { systemClock } from '../platform/clock.ts'
+import { guardLogger, silentLogger } from '../platform/logger.ts'
+import { rethrowWithRemedy, warnIfDisconnected } from '../platform/stopping/cluster-worker.ts'
 
 const REMEDY = 'Give each worker its own id, dataDir and address, or open one peer in the primary and connect() to it'
 

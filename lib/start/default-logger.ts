@@ -1,5 +1,5 @@
-import { consoleLogger, type Logger, type LogLevel } from '../platform/logger.js'
-import type { Variables } from './variables.js'
+import { consoleLogger, type Logger, type LogLevel } from '../platform/logger.ts'
+import type { Variables } from './variables.ts'
 
 /** The logger of a `start()` that is given none. */
 export function defaultLogger(mode: Variables['mode'], level: LogLevel | undefined): Logger {

@@ -6,10 +6,10 @@
  *   unready until it is loaded or closed.
  */
 
-import type { ClientInternals, FirstLoad, LoadingMirror, SessionWait } from '../client/session/client-internals.js'
-import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { blockingCause, causeFields, type Health, withCause } from '../model/health-causes.js'
-import { onAbort, waitFor } from '../platform/waits.js'
+import type { ClientInternals, FirstLoad, LoadingMirror, SessionWait } from '../client/session/client-internals.ts'
+import { hasCode, ZooKeeperError } from '../model/errors.ts'
+import { blockingCause, causeFields, type Health, withCause } from '../model/health-causes.ts'
+import { onAbort, waitFor } from '../platform/waits.ts'
 
 const PATHS_SHOWN = 5
 /** Outlasts a stop. */

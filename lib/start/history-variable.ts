@@ -1,12 +1,12 @@
 /** `VIVARIUM_HISTORY_PATHS`: the subtrees whose changes a peer keeps for 30 days. */
 
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { DAY_MS } from '../model/timing.js'
-import { STORED_HISTORY_BYTES } from '../model/tree/history-piece.js'
-import { validatePath } from '../model/tree/path.js'
-import type { Logger } from '../platform/logger.js'
-import { defined, must } from '../platform/option-checks.js'
-import type { Variables } from './variables.js'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { DAY_MS } from '../model/timing.ts'
+import { STORED_HISTORY_BYTES } from '../model/tree/history-piece.ts'
+import { validatePath } from '../model/tree/path.ts'
+import type { Logger } from '../platform/logger.ts'
+import { defined, must } from '../platform/option-checks.ts'
+import type { Variables } from './variables.ts'
 
 const pathsIn = (text: string) => text.split(',').map(path => path.trim().replace(/(?<=.)\/$/, ''))
 const somePaths = must(

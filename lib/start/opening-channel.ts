@@ -5,14 +5,14 @@
  * - Afterwards it only forwards. If the peer never opens, all that waits ends with CLOSED.
  * - `reset` begins the same again for the next peer.
  */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
-import { afterStale, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
-import type { ChannelHistory } from '../client/channel/znode-history.js'
-import { type CorrectedClock, correctedClock } from '../host/clients/corrected-clock.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { blockingCause } from '../model/health-causes.js'
-import type { ClientClock, Clock } from '../platform/clock.js'
-import { queueMicrotask } from '../platform/timers.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.ts'
+import { afterStale, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
+import type { ChannelHistory } from '../client/channel/znode-history.ts'
+import { type CorrectedClock, correctedClock } from '../host/clients/corrected-clock.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { blockingCause } from '../model/health-causes.ts'
+import type { ClientClock, Clock } from '../platform/clock.ts'
+import { queueMicrotask } from '../platform/timers.ts'
 
 type Given = Pick<Channel, 'dataBytesMax' | 'warn'> & { readonly clock: Clock }
 

@@ -1,12 +1,12 @@
 /** Notices a member whose address is loopback on its own machine, while other members are elsewhere. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { isLoopback } from '../../transports/tcp/tcp-address.js'
-import { systemClock } from '../platform/clock.js'
-import type { Logger } from '../platform/logger.js'
-import { waitFor } from '../platform/waits.js'
-import { parseSeeds } from './peer-variables.js'
-import type { Variables } from './variables.js'
+import { isLoopback } from '../../transports/tcp/tcp-address.ts'
+import { systemClock } from '../platform/clock.ts'
+import type { Logger } from '../platform/logger.ts'
+import { waitFor } from '../platform/waits.ts'
+import { parseSeeds } from './peer-variables.ts'
+import type { Variables } from './variables.ts'
 
 /** What the hosts file of Debian and Ubuntu gives the machine's own name. */
 const OF_DEBIAN = '127.0.1.1'

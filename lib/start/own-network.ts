@@ -11,13 +11,13 @@ import {
   type OwnAddress,
   outerAddresses,
   ownAddresses,
-} from '../../transports/tcp/own-networks.js'
-import { isLoopback, isWildcard } from '../../transports/tcp/tcp-address.js'
-import type { Logger } from '../platform/logger.js'
-import { attempt } from './files.js'
-import { addressesOf, SEEDS_MAX } from './own-name.js'
-import { defaultAddresses, parseSeeds } from './peer-variables.js'
-import type { Variables } from './variables.js'
+} from '../../transports/tcp/own-networks.ts'
+import { isLoopback, isWildcard } from '../../transports/tcp/tcp-address.ts'
+import type { Logger } from '../platform/logger.ts'
+import { attempt } from './files.ts'
+import { addressesOf, SEEDS_MAX } from './own-name.ts'
+import { defaultAddresses, parseSeeds } from './peer-variables.ts'
+import type { Variables } from './variables.ts'
 
 export interface Networks {
   ownAddresses(): readonly OwnAddress[]

@@ -1,23 +1,23 @@
 /** The options with which `start` opens its peer: those of the variables, of the program, and of PM2's instances. */
 
 import { dirname, join } from 'node:path'
-import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
-import { joinChecks } from '../host/options/join-options.js'
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { defined } from '../platform/option-checks.js'
-import { whyUnreadable } from '../platform/secret-files.js'
-import { productionSign, refuseIfAlone } from './alone.js'
-import type { BackendDependencies } from './backend.js'
-import { refuseStoreOnNoVolume } from './container/store-volume.js'
-import { folderVariables } from './folder/default-folder.js'
-import { historyOf } from './history-variable.js'
-import type { LocalSockets } from './local-sockets.js'
-import { reachableHost } from './own-name.js'
-import { chosenAddress, type MovableAddress, movableAddress } from './own-network.js'
-import { LOOPBACK, loneOptions, memberOptions } from './peer-variables.js'
-import type { Instances } from './pm2.js'
-import { sampleSecret } from './secret-variables.js'
-import { MEMORY, Variables } from './variables.js'
+import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.ts'
+import { joinChecks } from '../host/options/join-options.ts'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { defined } from '../platform/option-checks.ts'
+import { whyUnreadable } from '../platform/secret-files.ts'
+import { productionSign, refuseIfAlone } from './alone.ts'
+import type { BackendDependencies } from './backend.ts'
+import { refuseStoreOnNoVolume } from './container/store-volume.ts'
+import { folderVariables } from './folder/default-folder.ts'
+import { historyOf } from './history-variable.ts'
+import type { LocalSockets } from './local-sockets.ts'
+import { reachableHost } from './own-name.ts'
+import { chosenAddress, type MovableAddress, movableAddress } from './own-network.ts'
+import { LOOPBACK, loneOptions, memberOptions } from './peer-variables.ts'
+import type { Instances } from './pm2.ts'
+import { sampleSecret } from './secret-variables.ts'
+import { MEMORY, Variables } from './variables.ts'
 
 export interface OwnOptions {
   /** Each call makes a new transport, because `Peer.open` takes one only once. */
@@ -55,7 +55,7 @@ export async function ownOptions(
   const sign = productionSign(variables, env)
   refuseStoreOnNoVolume(variables, sign, address)
   variables.throwIfRefused()
-  const tcp = (await import('../../transports/tcp/tcp-transport.js')).tcpFactory()
+  const tcp = (await import('../../transports/tcp/tcp-transport.ts')).tcpFactory()
   const options = {
     ...member.peer,
     ...common,
@@ -98,14 +98,14 @@ export async function ownOptions(
 
 /** Makes a member of the lone peer. Its other options stay, and so does all that `start` does for a lone peer. */
 async function inDefaultFolder(variables: Variables, { id: _, ...lone }: PeerOptions): Promise<OwnOptions> {
-  const { prepareFolder } = await import('./folder/prepare-folder.js')
+  const { prepareFolder } = await import('./folder/prepare-folder.ts')
   const VIVARIUM_RECOVER = variables.text('VIVARIUM_RECOVER', joinChecks.recover)
   variables.throwIfRefused()
   await prepareFolder(variables)
   const member = memberOptions(
     new Variables({ ...folderVariables(variables), VIVARIUM_ADDRESS: LOOPBACK, VIVARIUM_RECOVER }),
   )
-  const { tcp } = await import('../../transports/tcp/tcp-transport.js')
+  const { tcp } = await import('../../transports/tcp/tcp-transport.ts')
   const options = { ...member.peer, ...lone, isDefaultFolder: true }
   return { address: LOOPBACK, make: () => ({ ...options, transport: tcp(member.tcp) }) }
 }

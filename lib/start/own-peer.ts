@@ -8,29 +8,29 @@
  */
 import cluster from 'node:cluster'
 import type { Socket } from 'node:net'
-import { type Client, openClient } from '../client/client.js'
-import { busMeterOf } from '../client/session/bus-meter.js'
-import { internalsOf } from '../client/session/client-internals.js'
-import { isLeftOut, leftOutProcess } from '../host/lifecycle.js'
-import { resolvePeerOptions } from '../host/options/peer-options.js'
-import type { StoreOptions } from '../host/options/store-options.js'
-import { clientAccess, type OpenedPeer } from '../host/peer.js'
-import { recentStatus } from '../host/status/peer-inspection.js'
-import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
-import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
-import { systemClock } from '../platform/clock.js'
-import { rethrowWithRemedy } from '../platform/stopping/cluster-worker.js'
-import { backOff, onAbort, pause } from '../platform/waits.js'
-import type { ClientPort } from '../zookeeper/server/client-port.js'
-import { type Backend, type BackendDependencies, onEnd } from './backend.js'
-import { AddressWatch, lostAddress, STRANDED_MS } from './container/address-watch.js'
-import { LocalSockets } from './local-sockets.js'
-import { OpeningChannel } from './opening-channel.js'
-import { type OwnOptions, ownOptions } from './own-options.js'
-import { threadChoice } from './own-thread.js'
-import { instanceOf } from './peer-variables.js'
-import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
+import { type Client, openClient } from '../client/client.ts'
+import { busMeterOf } from '../client/session/bus-meter.ts'
+import { internalsOf } from '../client/session/client-internals.ts'
+import { isLeftOut, leftOutProcess } from '../host/lifecycle.ts'
+import { resolvePeerOptions } from '../host/options/peer-options.ts'
+import type { StoreOptions } from '../host/options/store-options.ts'
+import { clientAccess, type OpenedPeer } from '../host/peer.ts'
+import { recentStatus } from '../host/status/peer-inspection.ts'
+import { hasCode, ZooKeeperError } from '../model/errors.ts'
+import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.ts'
+import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.ts'
+import { systemClock } from '../platform/clock.ts'
+import { rethrowWithRemedy } from '../platform/stopping/cluster-worker.ts'
+import { backOff, onAbort, pause } from '../platform/waits.ts'
+import type { ClientPort } from '../zookeeper/server/client-port.ts'
+import { type Backend, type BackendDependencies, onEnd } from './backend.ts'
+import { AddressWatch, lostAddress, STRANDED_MS } from './container/address-watch.ts'
+import { LocalSockets } from './local-sockets.ts'
+import { OpeningChannel } from './opening-channel.ts'
+import { type OwnOptions, ownOptions } from './own-options.ts'
+import { threadChoice } from './own-thread.ts'
+import { instanceOf } from './peer-variables.ts'
+import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.ts'
 
 /** The pause before a new peer doubles from the first to the last value, until a peer has lasted that long. */
 const [REOPEN_MS, REOPEN_MS_MAX] = [100, 30_000]
@@ -42,7 +42,7 @@ const NUMBER_WORKERS =
   'Number them from 0 with cluster.fork({ NODE_APP_INSTANCE: n }). A replacement takes the number of an ended worker'
 const FORM_FLEET = 'Set VIVARIUM_STORE and VIVARIUM_SECRET_FILE, so that they share their data as members'
 
-const loadScriptPort = () => import('./script-port.js')
+const loadScriptPort = () => import('./script-port.ts')
 
 /** What depends on the sockets, the DNS and the files of the machine. The simulation has its own. */
 export interface Machine {
@@ -86,7 +86,7 @@ export async function openOwnPeer(
   const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
   if (inOwnPlace.length > 0 && !cluster.isWorker && !inOwnPlace.some(({ isSameProgram }) => isSameProgram))
-    return (await import('./beside-service.js')).openBesideService(inOwnPlace[0]!.path, dependencies)
+    return (await import('./beside-service.ts')).openBesideService(inOwnPlace[0]!.path, dependencies)
 
   const { clock, random, protocol, historyKept } = resolvePeerOptions(make())
   const { warn } = guarded

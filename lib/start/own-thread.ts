@@ -3,13 +3,13 @@
  * gets a thread of its own where that is possible, and a lone peer stays in the application's.
  */
 
-import type { PeerOptions } from '../host/options/peer-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import type { ZooKeeperError } from '../model/errors.js'
-import type { HealthCause } from '../model/health-causes.js'
-import type { Clock } from '../platform/clock.js'
-import { isShortage } from '../platform/descriptors.js'
-import type { BackendDependencies } from './backend.js'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import type { ZooKeeperError } from '../model/errors.ts'
+import type { HealthCause } from '../model/health-causes.ts'
+import type { Clock } from '../platform/clock.ts'
+import { isShortage } from '../platform/descriptors.ts'
+import type { BackendDependencies } from './backend.ts'
 
 /**
  * @param make is called for each attempt.

@@ -6,19 +6,19 @@
  * - `pm2 scale` removes the instances with the lowest numbers, by the same signal as a restart.
  */
 import { join } from 'node:path'
-import { parseTcpAddress } from '../../transports/tcp/tcp-address.js'
-import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import { recentStatus } from '../host/status/peer-inspection.js'
-import type { StatusReport } from '../host/status/status-report.js'
-import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { blockingCause, type HealthCause } from '../model/health-causes.js'
-import { PM2_STEP_MS, PM2_WITHOUT_QUORUM_MS } from '../model/timing.js'
-import { systemClock } from '../platform/clock.js'
-import { guardLogger, type Logger } from '../platform/logger.js'
-import { NEVER_ABORTS, pause, within } from '../platform/waits.js'
-import { hasContent } from './files.js'
-import type { Environment } from './variables.js'
+import { parseTcpAddress } from '../../transports/tcp/tcp-address.ts'
+import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import { recentStatus } from '../host/status/peer-inspection.ts'
+import type { StatusReport } from '../host/status/status-report.ts'
+import { hasCode, ZooKeeperError } from '../model/errors.ts'
+import { blockingCause, type HealthCause } from '../model/health-causes.ts'
+import { PM2_STEP_MS, PM2_WITHOUT_QUORUM_MS } from '../model/timing.ts'
+import { systemClock } from '../platform/clock.ts'
+import { guardLogger, type Logger } from '../platform/logger.ts'
+import { NEVER_ABORTS, pause, within } from '../platform/waits.ts'
+import { hasContent } from './files.ts'
+import type { Environment } from './variables.ts'
 
 /** PM2's defaults. */
 const [LISTEN_TIMEOUT_MS, KILL_TIMEOUT_MS] = [3000, 1600]

@@ -1,10 +1,10 @@
 /** Serves scripts at the local socket of a service, by ZooKeeper's protocol and with all rights. */
-import { resolveClientPort } from '../host/options/client-port-options.js'
-import { clientAccess, type OpenedPeer } from '../host/peer.js'
-import { recentStatus } from '../host/status/peer-inspection.js'
-import { systemClock } from '../platform/clock.js'
-import type { Logger } from '../platform/logger.js'
-import { ClientPort } from '../zookeeper/server/client-port.js'
+import { resolveClientPort } from '../host/options/client-port-options.ts'
+import { clientAccess, type OpenedPeer } from '../host/peer.ts'
+import { recentStatus } from '../host/status/peer-inspection.ts'
+import { systemClock } from '../platform/clock.ts'
+import type { Logger } from '../platform/logger.ts'
+import { ClientPort } from '../zookeeper/server/client-port.ts'
 
 /** The port does not listen by itself. It gets its sockets by `accept`. */
 export function scriptPort(peer: OpenedPeer, { warn }: Pick<Logger, 'warn'>): ClientPort {

@@ -1,14 +1,14 @@
 /** The fleet's secret, for a member and for a client of its store. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../transports/tcp/shared-secret.js'
-import type { TcpOptions } from '../../transports/tcp/tcp-options.js'
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { guessableSecret, isSample } from '../platform/auth/guessable-secret.js'
-import { decodeSecret } from '../platform/secret-files.js'
-import { smallFile } from './files.js'
-import type { Variables } from './variables.js'
+import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../transports/tcp/shared-secret.ts'
+import type { TcpOptions } from '../../transports/tcp/tcp-options.ts'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { guessableSecret, isSample } from '../platform/auth/guessable-secret.ts'
+import { decodeSecret } from '../platform/secret-files.ts'
+import { smallFile } from './files.ts'
+import type { Variables } from './variables.ts'
 
 /** The transport reads the file itself, again and again, so that the secret can change without a restart. */
 export function secretOf(variables: Variables): Pick<TcpOptions, 'secret' | 'secretFile'> {

@@ -1,8 +1,8 @@
 /** The options of `start`. The variables say where the process runs, and these say what the program needs. */
-import { type ClientOptions, resolveClientOptions } from '../client/values/client-options.js'
-import { type Codec, json } from '../client/values/codec.js'
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { type Logger, logLevels } from '../platform/logger.js'
+import { type ClientOptions, resolveClientOptions } from '../client/values/client-options.ts'
+import { type Codec, json } from '../client/values/codec.ts'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { type Logger, logLevels } from '../platform/logger.ts'
 import {
   anyValue,
   type Checks,
@@ -12,7 +12,7 @@ import {
   optionErrors,
   throwIfAny,
   trueOrFalse,
-} from '../platform/option-checks.js'
+} from '../platform/option-checks.ts'
 
 /** The options of `Peer.open` that `start` sets by itself. */
 const DECIDED = [

@@ -1,10 +1,10 @@
 /** The result of `start()`, and how the handlers of `vivarium/http` recognise it. */
-import type { Client } from '../client/client.js'
-import type { CallOptions } from '../client/values/client-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import type { Health } from '../model/health-causes.js'
-import { SHUTDOWN } from '../platform/shutdown.js'
-import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
+import type { Client } from '../client/client.ts'
+import type { CallOptions } from '../client/values/client-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import type { Health } from '../model/health-causes.ts'
+import { SHUTDOWN } from '../platform/shutdown.ts'
+import type { ConnectOptions } from '../zookeeper/client/connect-options.ts'
 
 /**
  * A client that owns its peer. `healthHandler`, `metricsHandler`, `adminHandler` and `untilShutdown` take it.

@@ -5,9 +5,9 @@
  * - A reader pins the log that it has not read yet, up to `logPinnedBytesMax`.
  * - A reader that is too slow gets HISTORY_PURGED, never a gap.
  */
-import { ZooKeeperError } from '../model/errors.js'
-import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.js'
-import { formatZxid, isAfter, type Zxid } from '../model/zxid.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.ts'
+import { formatZxid, isAfter, type Zxid } from '../model/zxid.ts'
 
 const MIB = 1024 * 1024
 const TEN_YEARS_MS = 10 * 365 * 86_400_000

@@ -6,11 +6,11 @@
  * - A torn tail after `required` is truncated.
  */
 
-import { invariant } from '../model/invariant.js'
-import type { EpochRange, Epochs, HistorySummary } from '../model/messages/log-summary.js'
-import type { Proposal, ProposalHeader } from '../model/messages/txn.js'
-import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-import type { LostHistory } from './storage.js'
+import { invariant } from '../model/invariant.ts'
+import type { EpochRange, Epochs, HistorySummary } from '../model/messages/log-summary.ts'
+import type { Proposal, ProposalHeader } from '../model/messages/txn.ts'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.ts'
+import type { LostHistory } from './storage.ts'
 
 export interface LogBounds {
   readonly base: Zxid

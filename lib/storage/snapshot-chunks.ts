@@ -3,11 +3,11 @@
  * Every store uses the same order: znodes by the bytes of their path, then sessions by id. So one state gives the same
  * chunks everywhere.
  */
-import { decodeSnapshotChunk, SnapshotChunkWriter } from '../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeZnode, encodeSession, encodeZnode, SharedParts } from '../model/codec/tree-codec.js'
-import type { SessionId } from '../model/ids.js'
-import type { SessionRecord } from '../model/tree/session-record.js'
-import type { Znode } from '../model/tree/znode.js'
+import { decodeSnapshotChunk, SnapshotChunkWriter } from '../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeZnode, encodeSession, encodeZnode, SharedParts } from '../model/codec/tree-codec.ts'
+import type { SessionId } from '../model/ids.ts'
+import type { SessionRecord } from '../model/tree/session-record.ts'
+import type { Znode } from '../model/tree/znode.ts'
 
 /**
  * The chunks of a snapshot, each of at most 256 KiB unless one entry is larger.

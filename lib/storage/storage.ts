@@ -8,15 +8,15 @@
  * `vivarium/testing/compliance` checks an implementation against this contract.
  */
 
-import type { PeerId } from '../model/ids.js'
-import { invariant } from '../model/invariant.js'
-import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
-import type { Proposal } from '../model/messages/txn.js'
-import type { StateDigest } from '../model/tree/digest.js'
-import type { HistoryImage } from '../model/tree/history-piece.js'
-import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
-import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-import type { ZnodeHistory } from './znode-history.js'
+import type { PeerId } from '../model/ids.ts'
+import { invariant } from '../model/invariant.ts'
+import type { Epochs, HistorySummary } from '../model/messages/log-summary.ts'
+import type { Proposal } from '../model/messages/txn.ts'
+import type { StateDigest } from '../model/tree/digest.ts'
+import type { HistoryImage } from '../model/tree/history-piece.ts'
+import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.ts'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.ts'
+import type { ZnodeHistory } from './znode-history.ts'
 
 /** The ensemble and the peer to which a storage belongs. */
 export interface StorageIdentity {

@@ -5,16 +5,16 @@
  * - An installed snapshot replaces it by the history that came with the snapshot, or by an empty one.
  */
 
-import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.js'
-import { coverageAfter, type KeptSubtree } from '../model/tree/history-coverage.js'
+import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.ts'
+import { coverageAfter, type KeptSubtree } from '../model/tree/history-coverage.ts'
 import type {
   HistoryImage,
   HistoryPiece,
   PieceSummary,
   ReplacedQuery,
   ReplacedZnode,
-} from '../model/tree/history-piece.js'
-import type { Zxid } from '../model/zxid.js'
+} from '../model/tree/history-piece.ts'
+import type { Zxid } from '../model/zxid.ts'
 
 const MIB = 1024 * 1024
 

@@ -3,7 +3,7 @@
  * zlib runs synchronously on small blocks: it holds the event loop for about 2 ms, and virtual time stays exact.
  */
 import { deflateRawSync, inflateRawSync, type ZlibOptions } from 'node:zlib'
-import { hasCode } from '../model/errors.js'
+import { hasCode } from '../model/errors.ts'
 
 const BLOCK_BYTES = 128 * 1024
 const LENGTH_BYTES = 4

@@ -7,12 +7,12 @@
  * - After other failures it alternates with `check-0`, so one broken object stops no start.
  */
 import { randomBytes, randomInt } from 'node:crypto'
-import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.js'
-import type { Logger } from '../platform/logger.js'
-import { isLackOfRoom } from './room/lack-of-room.js'
-import type { Store } from './store.js'
-import { type CallLimits, callStore } from './store-call.js'
-import { HttpError } from './throttle.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.ts'
+import type { Logger } from '../platform/logger.ts'
+import { isLackOfRoom } from './room/lack-of-room.ts'
+import type { Store } from './store.ts'
+import { type CallLimits, callStore } from './store-call.ts'
+import { HttpError } from './throttle.ts'
 
 const SHARED = 'check'
 const SPARE_OBJECTS = 32

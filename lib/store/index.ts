@@ -1,4 +1,4 @@
 /** The entry point `vivarium/store`. Exports only. */
-export { MemoryStore } from './memory-store.js'
-export { openStore } from './open-store.js'
-export type { ProcessRegistry, ProcessState, Store, StoredObject } from './store.js'
+export { MemoryStore } from './memory-store.ts'
+export { openStore } from './open-store.ts'
+export type { ProcessRegistry, ProcessState, Store, StoredObject } from './store.ts'

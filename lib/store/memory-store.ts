@@ -1,6 +1,6 @@
 /** A store in the memory of one process, for tests. It uses no timer and no randomness. */
-import { checkName } from './object-name.js'
-import type { ProcessState, Store, StoredObject } from './store.js'
+import { checkName } from './object-name.ts'
+import type { ProcessState, Store, StoredObject } from './store.ts'
 
 /**
  * The objects that several peers of one test share. Each peer gets its own `open()`.

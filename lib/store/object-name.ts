@@ -1,5 +1,5 @@
 /** The names of objects. Each is valid as a file name, in a key of S3, and as a label of DNS. */
-import { ZooKeeperError } from '../model/errors.js'
+import { ZooKeeperError } from '../model/errors.ts'
 
 export const NAME_FORM = 'at most 63 lowercase letters, digits and "-", with no "-" at either end'
 

@@ -1,11 +1,11 @@
 /** Reads the parts of uploads, and finds out whether they exist. A leader may replace an upload at any time. */
 import { createHash } from 'node:crypto'
-import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { formatZxid } from '../model/zxid.js'
-import { type Index, isListed, partName, type Upload } from './backup-index.js'
-import { fromParts } from './backup-parts.js'
-import type { DecryptedObject, EncryptedStore } from './encrypted-store.js'
-import type { HedgedStore } from './hedged-store.js'
+import { hasCode, ZooKeeperError } from '../model/errors.ts'
+import { formatZxid } from '../model/zxid.ts'
+import { type Index, isListed, partName, type Upload } from './backup-index.ts'
+import { fromParts } from './backup-parts.ts'
+import type { DecryptedObject, EncryptedStore } from './encrypted-store.ts'
+import type { HedgedStore } from './hedged-store.ts'
 
 const REQUESTS_AT_ONCE = 8
 /** No upload has more parts. */

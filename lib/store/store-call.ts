@@ -1,7 +1,7 @@
 /** Gives each call of a store a timeout and a stable error code, whatever the adapter does. */
-import { type Outcome, reasonIn, ZooKeeperError } from '../model/errors.js'
-import type { Clock } from '../platform/clock.js'
-import { waitFor, within } from '../platform/waits.js'
+import { type Outcome, reasonIn, ZooKeeperError } from '../model/errors.ts'
+import type { Clock } from '../platform/clock.ts'
+import { waitFor, within } from '../platform/waits.ts'
 
 const STORE_TIMEOUT_MS = 5_000
 

@@ -4,10 +4,10 @@
  * - A request that the server was too busy for is repeated after a back-off, at least once.
  * - A read is also repeated after a server error. A write is not, because it may have taken effect.
  */
-import { reasonIn } from '../model/errors.js'
-import type { Random } from '../model/random.js'
-import type { Clock } from '../platform/clock.js'
-import { backOff, jitter, pause } from '../platform/waits.js'
+import { reasonIn } from '../model/errors.ts'
+import type { Random } from '../model/random.ts'
+import type { Clock } from '../platform/clock.ts'
+import { backOff, jitter, pause } from '../platform/waits.ts'
 
 /** Two back-offs outlast a limit of one write a second. */
 const BACK_OFF_MS = 350

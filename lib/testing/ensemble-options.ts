@@ -1,10 +1,10 @@
 /** The options of openEnsemble, and their validation. One BAD_OPTIONS error lists every problem. */
 
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { VOTERS_MAX } from '../model/members/ensemble-config.js'
-import type { WithDefaults } from '../model/option-types.js'
-import type { Logger } from '../platform/logger.js'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { VOTERS_MAX } from '../model/members/ensemble-config.ts'
+import type { WithDefaults } from '../model/option-types.ts'
+import type { Logger } from '../platform/logger.ts'
 import {
   aFunction,
   anyValue,
@@ -17,7 +17,7 @@ import {
   optionErrors,
   throwIfAny,
   wholeNumber,
-} from '../platform/option-checks.js'
+} from '../platform/option-checks.ts'
 
 /** Options of `openEnsemble`. */
 export interface EnsembleOptions {

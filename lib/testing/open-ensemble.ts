@@ -7,22 +7,22 @@
  * Errors: BAD_OPTIONS, BAD_ARGUMENTS, OPERATION_TIMEOUT, CLOSED.
  */
 
-import type { Client } from '../client/client.js'
-import { loadSettings } from '../client/settings/settings.js'
-import { loadShared } from '../client/shared/shared.js'
-import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
-import type { OpenedPeer } from '../host/peer.js'
-import { loadInspection } from '../host/status/inspector.js'
-import { ZooKeeperError } from '../model/errors.js'
-import type { PeerId } from '../model/ids.js'
-import { isObject } from '../platform/option-checks.js'
-import { setImmediate } from '../platform/timers.js'
-import { virtualTimeHint } from '../platform/waits.js'
-import { type EnsembleOptions, type ResolvedEnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
-import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.js'
-import { realTimeline, VirtualTime } from './virtual/timeline.js'
-import { VirtualEnsemble } from './virtual/virtual-ensemble.js'
-import type { VirtualPeer } from './virtual/virtual-peer.js'
+import type { Client } from '../client/client.ts'
+import { loadSettings } from '../client/settings/settings.ts'
+import { loadShared } from '../client/shared/shared.ts'
+import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.ts'
+import type { OpenedPeer } from '../host/peer.ts'
+import { loadInspection } from '../host/status/inspector.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import type { PeerId } from '../model/ids.ts'
+import { isObject } from '../platform/option-checks.ts'
+import { setImmediate } from '../platform/timers.ts'
+import { virtualTimeHint } from '../platform/waits.ts'
+import { type EnsembleOptions, type ResolvedEnsembleOptions, resolveEnsembleOptions } from './ensemble-options.ts'
+import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.ts'
+import { realTimeline, VirtualTime } from './virtual/timeline.ts'
+import { VirtualEnsemble } from './virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from './virtual/virtual-peer.ts'
 
 const LIMIT_MS = 120_000
 

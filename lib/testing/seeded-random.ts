@@ -6,7 +6,7 @@
  * - It is not cryptographically secure.
  * Source: Blackman and Vigna, "Scrambled linear pseudorandom number generators".
  */
-import type { Random } from '../model/random.js'
+import type { Random } from '../model/random.ts'
 
 export class SeededRandom implements Random {
   #a: number

@@ -3,13 +3,13 @@
  * application can still lose its sessions.
  */
 
-import type { ValueSample } from '../host/metrics/catalog.js'
-import type { Reading } from '../host/metrics/readings.js'
-import { StallWatch, type StallWatchDependencies } from '../host/monitors/stall-watch.js'
-import type { StatusReport } from '../host/status/status-report.js'
-import { type Health, withCause } from '../model/health-causes.js'
-import type { Clock } from '../platform/clock.js'
-import { scheduleCheck } from '../platform/waits.js'
+import type { ValueSample } from '../host/metrics/catalog.ts'
+import type { Reading } from '../host/metrics/readings.ts'
+import { StallWatch, type StallWatchDependencies } from '../host/monitors/stall-watch.ts'
+import type { StatusReport } from '../host/status/status-report.ts'
+import { type Health, withCause } from '../model/health-causes.ts'
+import type { Clock } from '../platform/clock.ts'
+import { scheduleCheck } from '../platform/waits.ts'
 
 /** Shorter than the poll of the clock, so each poll checks. */
 const CHECK_MS = 150

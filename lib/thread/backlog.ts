@@ -2,7 +2,7 @@
  * Counts what the other thread has not read yet. A message port is unbounded, and the other thread may stall for any
  * time. So each sender of unsolicited messages stops when its backlog is full.
  */
-import type { PeerMailbox } from './mailbox.js'
+import type { PeerMailbox } from './mailbox.ts'
 
 const MIB = 1024 * 1024
 

@@ -5,17 +5,17 @@
  * - Each thread has its own clock. A heartbeat is read after it was written, which bounds the offset of the clocks.
  *   So the application's copy of a deadline is early by the age of one heartbeat, and never late.
  */
-import type { Channel } from '../client/channel/channel.js'
-import type { Input } from '../core/input.js'
-import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
-import { invariant } from '../model/invariant.js'
-import { Backlog, backlogLimits } from './backlog.js'
-import type { PeerMailbox } from './mailbox.js'
-import type { Caller, Of, Rights } from './messages.js'
-import { answerCall } from './promised-calls.js'
-import { ServedAttachment } from './served-attachment.js'
-import { ServedFeed } from './served-feed.js'
-import { READS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
+import type { Channel } from '../client/channel/channel.ts'
+import type { Input } from '../core/input.ts'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.ts'
+import { invariant } from '../model/invariant.ts'
+import { Backlog, backlogLimits } from './backlog.ts'
+import type { PeerMailbox } from './mailbox.ts'
+import type { Caller, Of, Rights } from './messages.ts'
+import { answerCall } from './promised-calls.ts'
+import { ServedAttachment } from './served-attachment.ts'
+import { ServedFeed } from './served-feed.ts'
+import { READS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.ts'
 
 interface Host {
   push(input: Input): void

@@ -5,12 +5,12 @@
  * - The messages of one event-loop turn are posted as one batch (batch/flat-messages.ts).
  * - As with a peer in the same thread, the application sees an awaited reply before a later event (W1).
  */
-import type { Clock } from '../platform/clock.js'
-import { Deliveries } from '../platform/deliveries.js'
-import { nextTick, queueMicrotask } from '../platform/timers.js'
-import { flatMessages } from './batch/flat-messages.js'
-import { ValueReader, ValueWriter } from './batch/values.js'
-import type { ToApplication, ToPeer } from './messages.js'
+import type { Clock } from '../platform/clock.ts'
+import { Deliveries } from '../platform/deliveries.ts'
+import { nextTick, queueMicrotask } from '../platform/timers.ts'
+import { flatMessages } from './batch/flat-messages.ts'
+import { ValueReader, ValueWriter } from './batch/values.ts'
+import type { ToApplication, ToPeer } from './messages.ts'
 
 /** Carries structured clones, in order. A `MessagePort` and a `Worker` of Node.js have this shape. */
 export interface ThreadPort {

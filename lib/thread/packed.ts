@@ -3,8 +3,8 @@
  * throws on a function. `pack` keeps the class and the fields, and never throws.
  */
 
-import type { StatusReport } from '../host/status/status-report.js'
-import { ZooKeeperError } from '../model/errors.js'
+import type { StatusReport } from '../host/status/status-report.ts'
+import { ZooKeeperError } from '../model/errors.ts'
 
 export type Packed =
   | { readonly value: unknown }

@@ -1,14 +1,14 @@
 /** Serves a peer to the application's thread until the peer ends: channels, status changes and `close`. */
 
-import { RuntimeMeter } from '../host/metrics/runtime-meter.js'
-import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
-import type { LocalPeer } from '../host/running-peer.js'
-import { Backlog, backlogLimits } from './backlog.js'
-import { ChannelServer } from './channel-server.js'
-import type { PeerMailbox } from './mailbox.js'
-import { packStatus } from './packed.js'
-import { answerCall } from './promised-calls.js'
-import { shareCorrection } from './shared-correction.js'
+import { RuntimeMeter } from '../host/metrics/runtime-meter.ts'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.ts'
+import type { LocalPeer } from '../host/running-peer.ts'
+import { Backlog, backlogLimits } from './backlog.ts'
+import { ChannelServer } from './channel-server.ts'
+import type { PeerMailbox } from './mailbox.ts'
+import { packStatus } from './packed.ts'
+import { answerCall } from './promised-calls.ts'
+import { shareCorrection } from './shared-correction.ts'
 
 /** Settles like `close()`, when the peer has closed or failed and has released its resources. */
 export async function servePeer(

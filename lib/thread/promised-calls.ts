@@ -1,8 +1,8 @@
 /** Both ends of asynchronous calls into the peer's thread. Each call settles, even if that thread ends. */
-import { ZooKeeperError } from '../model/errors.js'
-import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
-import type { Call } from './messages.js'
-import { pack, unpack } from './packed.js'
+import { ZooKeeperError } from '../model/errors.ts'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.ts'
+import type { Call } from './messages.ts'
+import { pack, unpack } from './packed.ts'
 
 export class Calls {
   readonly #mailbox: ApplicationMailbox

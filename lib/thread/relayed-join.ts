@@ -1,11 +1,11 @@
 /** Both ends of the relay for the options `signal` and `join` as a function, which stay in the application's thread. */
 
-import type { FindSeeds, JoinOptions } from '../host/options/join-options.js'
-import { bindContext } from '../platform/async-context.js'
-import { onAbort } from '../platform/waits.js'
-import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
-import { pack, unpack } from './packed.js'
-import { crossingCopy } from './thread-options.js'
+import type { FindSeeds, JoinOptions } from '../host/options/join-options.ts'
+import { bindContext } from '../platform/async-context.ts'
+import { onAbort } from '../platform/waits.ts'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.ts'
+import { pack, unpack } from './packed.ts'
+import { crossingCopy } from './thread-options.ts'
 
 /** Returns a function to call when the peer's thread has ended. */
 export function serveJoin(mailbox: ApplicationMailbox, { join, signal }: JoinOptions): () => void {

@@ -2,9 +2,9 @@
  * Both ends of the relay for the lock that proves the end of this process to a store's fleet.
  * The application's thread holds it. Its leases stay valid when the peer's thread dies, until it learns of that.
  */
-import { reasonIn } from '../model/errors.js'
-import type { OwnLock } from '../store/process-locks.js'
-import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
+import { reasonIn } from '../model/errors.ts'
+import type { OwnLock } from '../store/process-locks.ts'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.ts'
 
 /** Takes the lock at once, while the peer's thread loads. The caller closes it when that thread has ended. */
 export function serveLock(mailbox: ApplicationMailbox, lock: OwnLock): void {

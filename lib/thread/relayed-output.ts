@@ -3,14 +3,14 @@
  * Entries that overflow the backlog are dropped, and their number is logged as an error.
  */
 
-import type { AuditListener } from '../host/clients/audit.js'
-import { withJsonForm } from '../model/json-form.js'
-import type { LogFields, Logger, LogLevel } from '../platform/logger.js'
-import { onFinishedSpan, republish } from '../platform/tracing/leader-spans.js'
-import { Backlog, backlogLimits } from './backlog.js'
-import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
-import type { ToApplication } from './messages.js'
-import { pack, unpack } from './packed.js'
+import type { AuditListener } from '../host/clients/audit.ts'
+import { withJsonForm } from '../model/json-form.ts'
+import type { LogFields, Logger, LogLevel } from '../platform/logger.ts'
+import { onFinishedSpan, republish } from '../platform/tracing/leader-spans.ts'
+import { Backlog, backlogLimits } from './backlog.ts'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.ts'
+import type { ToApplication } from './messages.ts'
+import { pack, unpack } from './packed.ts'
 
 export function relayedLogger(mailbox: PeerMailbox): Logger {
   const send = bounded(mailbox, backlogLimits.logLines, 'log lines')

@@ -4,14 +4,14 @@
  * - The shared deadline is never later than the core's lease on the session (S2).
  * - If too many events are unread, the attachment is closed like a slow connection. Its client attaches again.
  */
-import type { Channel, ChannelAttachment } from '../client/channel/channel.js'
-import type { ErrorCode } from '../model/errors.js'
-import type { ClientRequest } from '../model/messages/request.js'
-import type { WatchEvent } from '../model/messages/watch-event.js'
-import { type Backlog, OVERHEAD_BYTES } from './backlog.js'
-import type { PeerMailbox } from './mailbox.js'
-import type { Of } from './messages.js'
-import { SharedDeadline } from './shared-deadline.js'
+import type { Channel, ChannelAttachment } from '../client/channel/channel.ts'
+import type { ErrorCode } from '../model/errors.ts'
+import type { ClientRequest } from '../model/messages/request.ts'
+import type { WatchEvent } from '../model/messages/watch-event.ts'
+import { type Backlog, OVERHEAD_BYTES } from './backlog.ts'
+import type { PeerMailbox } from './mailbox.ts'
+import type { Of } from './messages.ts'
+import { SharedDeadline } from './shared-deadline.ts'
 
 interface ServedAttachmentDependencies {
   readonly mailbox: PeerMailbox

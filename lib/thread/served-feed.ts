@@ -4,15 +4,15 @@
  * - `changes$` then resumes from the log, as with a token. If transactions are missing, it gets a snapshot.
  * - A mirror is stale during the pause, and then gets a snapshot.
  */
-import type { Channel } from '../client/channel/channel.js'
-import type { CommittedTransaction, FollowedZnode, SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
-import type { ZooKeeperError } from '../model/errors.js'
-import { MAX_COUNTER, MAX_EPOCH, type Zxid } from '../model/zxid.js'
-import { queueMicrotask } from '../platform/timers.js'
-import { type Backlog, OVERHEAD_BYTES } from './backlog.js'
-import type { PeerMailbox } from './mailbox.js'
-import type { Of } from './messages.js'
-import { pack } from './packed.js'
+import type { Channel } from '../client/channel/channel.ts'
+import type { CommittedTransaction, FollowedZnode, SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
+import type { ZooKeeperError } from '../model/errors.ts'
+import { MAX_COUNTER, MAX_EPOCH, type Zxid } from '../model/zxid.ts'
+import { queueMicrotask } from '../platform/timers.ts'
+import { type Backlog, OVERHEAD_BYTES } from './backlog.ts'
+import type { PeerMailbox } from './mailbox.ts'
+import type { Of } from './messages.ts'
+import { pack } from './packed.ts'
 
 /** A snapshot is sent in chunks of this size, one per event-loop turn. */
 const CHUNK_BYTES = 128 * 1024

@@ -3,9 +3,9 @@
  * The threads share a difference and not a time, so a test that fakes the application's `Date` keeps its effect.
  */
 
-import { type CorrectedClock, correctedClock, StepDetector } from '../host/clients/corrected-clock.js'
-import type { MajorityClock } from '../host/members/majority-clock.js'
-import type { Clock } from '../platform/clock.js'
+import { type CorrectedClock, correctedClock, StepDetector } from '../host/clients/corrected-clock.ts'
+import type { MajorityClock } from '../host/members/majority-clock.ts'
+import type { Clock } from '../platform/clock.ts'
 
 const [CORRECTION, IS_CONFIRMED, IS_DISPUTED] = [0, 1, 2]
 

@@ -2,8 +2,8 @@
  * The time at which the application's thread last ran, on its clock, in shared memory. The application writes it and
  * the peer's thread reads it, each when it is awake anyway. So an idle process sends no message.
  */
-import type { ProtocolOptions } from '../core/protocol-options.js'
-import type { Clock } from '../platform/clock.js'
+import type { ProtocolOptions } from '../core/protocol-options.ts'
+import type { Clock } from '../platform/clock.ts'
 
 /** By how much `scheduleCoarse` may be late. */
 const COARSE_MS = 200

@@ -3,10 +3,10 @@
  * the peer's thread replies between two batches. So the results are current.
  */
 
-import type { LocalPeer } from '../host/running-peer.js'
-import { packStatus } from './packed.js'
-import { countChanges } from './view/change-counters.js'
-import { copyOf } from './view/last-replica.js'
+import type { LocalPeer } from '../host/running-peer.ts'
+import { packStatus } from './packed.ts'
+import { countChanges } from './view/change-counters.ts'
+import { copyOf } from './view/last-replica.ts'
 
 export function answersOf(peer: LocalPeer) {
   const { view } = peer

@@ -5,15 +5,15 @@
  *   sessions alive, so a stalled application loses its locks.
  * - A receiver that throws loses its attachment, and does not affect the others.
  */
-import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
-import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
-import type { ErrorCode } from '../model/errors.js'
-import type { ClientRequest } from '../model/messages/request.js'
-import type { ClientClock } from '../platform/clock.js'
-import type { ApplicationMailbox } from './mailbox.js'
-import type { Caller } from './messages.js'
-import { SharedDeadline } from './shared-deadline.js'
-import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
+import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.ts'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.ts'
+import type { ErrorCode } from '../model/errors.ts'
+import type { ClientRequest } from '../model/messages/request.ts'
+import type { ClientClock } from '../platform/clock.ts'
+import type { ApplicationMailbox } from './mailbox.ts'
+import type { Caller } from './messages.ts'
+import { SharedDeadline } from './shared-deadline.ts'
+import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.ts'
 
 export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
   /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */

@@ -2,18 +2,18 @@
  * Channels from the application's clients to a peer in another thread. They offer everything that a local channel
  * does, except synchronous look-ups.
  */
-import type { Channel } from '../client/channel/channel.js'
-import { StopListeners } from '../client/channel/channel.js'
-import { SharedMirrors } from '../client/channel/shared-mirrors.js'
-import { UpdateLocks } from '../client/channel/update-locks.js'
-import type { ChannelHistory } from '../client/channel/znode-history.js'
-import { isIdentities } from '../model/messages/request-check.js'
-import type { ResponseAt } from '../model/messages/response.js'
-import type { ApplicationMailbox } from './mailbox.js'
-import type { Rights } from './messages.js'
-import { Calls } from './promised-calls.js'
-import { ThreadAttachments, type ThreadChannelOptions } from './thread-attachments.js'
-import { ThreadFeeds } from './thread-feeds.js'
+import type { Channel } from '../client/channel/channel.ts'
+import { StopListeners } from '../client/channel/channel.ts'
+import { SharedMirrors } from '../client/channel/shared-mirrors.ts'
+import { UpdateLocks } from '../client/channel/update-locks.ts'
+import type { ChannelHistory } from '../client/channel/znode-history.ts'
+import { isIdentities } from '../model/messages/request-check.ts'
+import type { ResponseAt } from '../model/messages/response.ts'
+import type { ApplicationMailbox } from './mailbox.ts'
+import type { Rights } from './messages.ts'
+import { Calls } from './promised-calls.ts'
+import { ThreadAttachments, type ThreadChannelOptions } from './thread-attachments.ts'
+import { ThreadFeeds } from './thread-feeds.ts'
 
 export class ThreadChannels {
   readonly calls: Calls

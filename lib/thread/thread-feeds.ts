@@ -2,12 +2,12 @@
  * The feeds of the application's mirrors and `changes$`, from a peer in another thread.
  * A receiver that throws loses its feed, and does not affect the others.
  */
-import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
-import type { ZooKeeperError } from '../model/errors.js'
-import type { Logger } from '../platform/logger.js'
-import type { ApplicationMailbox } from './mailbox.js'
-import type { Rights } from './messages.js'
-import { unpack } from './packed.js'
+import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
+import type { ZooKeeperError } from '../model/errors.ts'
+import type { Logger } from '../platform/logger.ts'
+import type { ApplicationMailbox } from './mailbox.ts'
+import type { Rights } from './messages.ts'
+import { unpack } from './packed.ts'
 
 export class ThreadFeeds {
   readonly #mailbox: ApplicationMailbox

@@ -2,9 +2,9 @@
  * Prepares the options of `Peer.open` for the peer's thread. Data is copied, `logger` and `audit` get proxies, and the
  * transport is recreated. Any other option that contains code is rejected by name.
  */
-import { type Blueprint, blueprintOf } from '../../transports/blueprint.js'
-import type { PeerOptions } from '../host/options/peer-options.js'
-import { ZooKeeperError } from '../model/errors.js'
+import { type Blueprint, blueprintOf } from '../../transports/blueprint.ts'
+import type { PeerOptions } from '../host/options/peer-options.ts'
+import { ZooKeeperError } from '../model/errors.ts'
 
 export interface CrossingOptions {
   readonly data: PeerOptions

@@ -1,13 +1,13 @@
 /** The status and health of the peer's thread: by a blocking call, or from its last report. */
 
-import { TimedRead } from '../host/metrics/timed-read.js'
-import type { Reports } from '../host/status/peer-inspection.js'
-import { ZooKeeperError } from '../model/errors.js'
-import { THREAD_READINGS_MS } from '../model/timing.js'
-import type { ClientClock } from '../platform/clock.js'
-import type { Report } from './messages.js'
-import type { Calls } from './promised-calls.js'
-import type { Ask } from './synchronous-reads.js'
+import { TimedRead } from '../host/metrics/timed-read.ts'
+import type { Reports } from '../host/status/peer-inspection.ts'
+import { ZooKeeperError } from '../model/errors.ts'
+import { THREAD_READINGS_MS } from '../model/timing.ts'
+import type { ClientClock } from '../platform/clock.ts'
+import type { Report } from './messages.ts'
+import type { Calls } from './promised-calls.ts'
+import type { Ask } from './synchronous-reads.ts'
 
 export function silence(waitMs: number): ZooKeeperError {
   return new ZooKeeperError('OPERATION_TIMEOUT', `the peer's thread has not answered within ${waitMs} ms`)

@@ -6,16 +6,16 @@
  * - `close` resolves when the thread has ended.
  */
 
-import type { Channel } from '../client/channel/channel.js'
-import type { ReplicaView } from '../host/clients/replica-view.js'
-import { refusalOf } from '../host/lifecycle.js'
-import type { Reading } from '../host/metrics/readings.js'
-import { TimedRead } from '../host/metrics/timed-read.js'
-import type { ApplicationHeap } from '../host/monitors/application-heap.js'
-import type { Addresses, RunningPeer } from '../host/running-peer.js'
-import type { Inspected, Question } from '../host/status/peer-inspection.js'
-import type { StatusReport } from '../host/status/status-report.js'
-import type { ZooKeeperError } from '../model/errors.js'
+import type { Channel } from '../client/channel/channel.ts'
+import type { ReplicaView } from '../host/clients/replica-view.ts'
+import { refusalOf } from '../host/lifecycle.ts'
+import type { Reading } from '../host/metrics/readings.ts'
+import { TimedRead } from '../host/metrics/timed-read.ts'
+import type { ApplicationHeap } from '../host/monitors/application-heap.ts'
+import type { Addresses, RunningPeer } from '../host/running-peer.ts'
+import type { Inspected, Question } from '../host/status/peer-inspection.ts'
+import type { StatusReport } from '../host/status/status-report.ts'
+import type { ZooKeeperError } from '../model/errors.ts'
 import {
   blockingCause,
   causeFields,
@@ -25,26 +25,26 @@ import {
   unknownHealth,
   warningCause,
   withCause,
-} from '../model/health-causes.js'
-import { textOf } from '../model/thrown-text.js'
-import { THREAD_READINGS_MS } from '../model/timing.js'
-import type { Certificates } from '../platform/auth/client-tls.js'
-import type { Clock } from '../platform/clock.js'
-import { firstLoadFailure } from '../platform/loading/load-failures.js'
-import type { PoolSampler } from '../platform/pool-sampler.js'
-import { waitFor } from '../platform/waits.js'
-import { ApplicationStalls } from './application-stalls.js'
-import type { ApplicationMailbox } from './mailbox.js'
-import type { Of, Rights } from './messages.js'
-import { unpackStatus } from './packed.js'
-import { applicationClock } from './shared-correction.js'
-import type { Ask } from './synchronous-reads.js'
-import type { ThreadChannelOptions } from './thread-attachments.js'
-import { ThreadChannels } from './thread-channels.js'
-import { crossingCopy } from './thread-options.js'
-import { silence, ThreadReports } from './thread-reports.js'
-import { viewOf } from './view/last-replica.js'
-import { threadView } from './view/thread-view.js'
+} from '../model/health-causes.ts'
+import { textOf } from '../model/thrown-text.ts'
+import { THREAD_READINGS_MS } from '../model/timing.ts'
+import type { Certificates } from '../platform/auth/client-tls.ts'
+import type { Clock } from '../platform/clock.ts'
+import { firstLoadFailure } from '../platform/loading/load-failures.ts'
+import type { PoolSampler } from '../platform/pool-sampler.ts'
+import { waitFor } from '../platform/waits.ts'
+import { ApplicationStalls } from './application-stalls.ts'
+import type { ApplicationMailbox } from './mailbox.ts'
+import type { Of, Rights } from './messages.ts'
+import { unpackStatus } from './packed.ts'
+import { applicationClock } from './shared-correction.ts'
+import type { Ask } from './synchronous-reads.ts'
+import type { ThreadChannelOptions } from './thread-attachments.ts'
+import { ThreadChannels } from './thread-channels.ts'
+import { crossingCopy } from './thread-options.ts'
+import { silence, ThreadReports } from './thread-reports.ts'
+import { viewOf } from './view/last-replica.ts'
+import { threadView } from './view/thread-view.ts'
 
 /** `error` is what `Peer.open` or `close` rejects with. `death` is set if the thread ended before its peer did. */
 export interface ThreadEnd {

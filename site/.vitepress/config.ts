@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { slug } from 'github-slugger'
 import { type DefaultTheme, defineConfig } from 'vitepress'
-import { entryPoints } from '../entry-points.js'
-import { output, pages, root } from '../folders.js'
+import { entryPoints } from '../entry-points.ts'
+import { output, pages, root } from '../folders.ts'
 
 const { version, description } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 

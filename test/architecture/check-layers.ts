@@ -8,8 +8,8 @@ import {
   type Layer,
   layers,
   mayUseClockAndRandom,
-} from './layers.js'
-import { importsOf, lineAt, maskCommentsAndStrings } from './source-text.js'
+} from './layers.ts'
+import { importsOf, lineAt, maskCommentsAndStrings } from './source-text.ts'
 
 export function filesOf({ name, files }: Layer): readonly string[] {
   return files ?? [`lib/${name}/`]

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { importGraph, sourcesIn } from './source-files.js'
+import { importGraph, sourcesIn } from './source-files.ts'
 
 /** One circle for each import that leads back to a file whose imports are still being followed. */
 function circlesIn(sources: ReadonlyMap<string, string>): string[] {

@@ -6,9 +6,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { histories } from '../simulation/checkers/histories.js'
-import { readKills } from '../simulation/mutants/run/kills.js'
-import { root } from './source-files.js'
+import { histories } from '../simulation/checkers/histories.ts'
+import { readKills } from '../simulation/mutants/run/kills.ts'
+import { root } from './source-files.ts'
 
 const tests = join(root, 'test')
 const page = readFileSync(join(root, 'docs/internals/guarantees.md'), 'utf8')

@@ -1,6 +1,6 @@
 /** Mocha runs a hook outside of a `describe` around the tests of all files. */
 import { expect } from 'chai'
-import { sourcesIn } from './source-files.js'
+import { sourcesIn } from './source-files.ts'
 
 describe('hooks for each test', () => {
   it('stand inside a describe', () => {

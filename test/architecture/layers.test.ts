@@ -17,10 +17,10 @@ import {
   integrationViolations,
   layerOf,
   wordViolations,
-} from './check-layers.js'
-import { bannedFileNames, FILES_PER_FOLDER_MAX, folders, layers, mayUseClockAndRandom } from './layers.js'
-import { importGraph, root, sourcesIn } from './source-files.js'
-import { importsOf, maskCommentsAndStrings } from './source-text.js'
+} from './check-layers.ts'
+import { bannedFileNames, FILES_PER_FOLDER_MAX, folders, layers, mayUseClockAndRandom } from './layers.ts'
+import { importGraph, root, sourcesIn } from './source-files.ts'
+import { importsOf, maskCommentsAndStrings } from './source-text.ts'
 
 describe('architecture', () => {
   const sources = sourcesIn('lib', 'transports')

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
-import { importGraph, root, sourcesIn } from './source-files.js'
+import { importGraph, root, sourcesIn } from './source-files.ts'
 
 /** The sources behind `exports` and `bin` of package.json, and those that the admin page and a worker load. */
 /** `.ci/bundle.mjs` adds its imports. */

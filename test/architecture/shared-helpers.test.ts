@@ -1,7 +1,7 @@
 /** What many tests need exists once. */
 import { expect } from 'chai'
-import { sourcesIn } from './source-files.js'
-import { maskCommentsAndStrings } from './source-text.js'
+import { sourcesIn } from './source-files.ts'
+import { maskCommentsAndStrings } from './source-text.ts'
 
 const helpers: readonly (readonly [what: string, sign: RegExp, files: readonly string[]])[] = [
   // The application is copied into a project outside the repository, so it imports no helper.

@@ -1,8 +1,8 @@
 /** The sources of this repository, for the rules that read them. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix, relative, sep } from 'node:path'
-import { root } from '../support/built.js'
-import { importsOf } from './source-text.js'
+import { root } from '../support/built.ts'
+import { importsOf } from './source-text.ts'
 
 export { root }
 

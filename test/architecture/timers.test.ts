@@ -1,7 +1,7 @@
 /** Code that runs in the application's thread takes its timers from platform/timers.ts, so fake timers do not stop it. */
 import { expect } from 'chai'
-import { sourcesIn } from './source-files.js'
-import { maskCommentsAndStrings } from './source-text.js'
+import { sourcesIn } from './source-files.ts'
+import { maskCommentsAndStrings } from './source-text.ts'
 
 const ELSEWHERE = /^lib\/(cli\/|monitoring\/admin\/page\/)/
 const TIMER = /(?<![.\w$])(?:(?:set|clear)(?:Timeout|Interval|Immediate)|queueMicrotask|process\.nextTick)(?=\()/g

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { Peer } from '../../lib/index.js'
-import { LogSegments } from '../../lib/storage/level/log/log-segments.js'
-import { type ResolvedRetention, retentionNumbers } from '../../lib/storage/log-retention.js'
-import type { LogRetention } from '../../lib/testing/compliance/index.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { Peer } from '../../lib/index.ts'
+import { LogSegments } from '../../lib/storage/level/log/log-segments.ts'
+import { type ResolvedRetention, retentionNumbers } from '../../lib/storage/log-retention.ts'
+import type { LogRetention } from '../../lib/testing/compliance/index.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 describe('a peer that is put together', () => {
   let dataDir: string

@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { SeededRandom } from '../../lib/testing/seeded-random.js'
-import { root } from '../support/built.js'
-import { RunningProgram } from '../support/running-program.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { SeededRandom } from '../../lib/testing/seeded-random.ts'
+import { root } from '../support/built.ts'
+import { RunningProgram } from '../support/running-program.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
 

@@ -6,10 +6,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { Transport } from '../../lib/platform/transport/transport.js'
-import { tcp } from '../../transports/tcp/index.js'
-import { root } from '../support/built.js'
-import { testFolder } from '../support/temporary-folders.js'
+import type { Transport } from '../../lib/platform/transport/transport.ts'
+import { tcp } from '../../transports/tcp/index.ts'
+import { root } from '../support/built.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 describe('the certificates of docs/operating/security.md', function () {
   this.timeout(60_000)

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { cfgKeys } from '../../lib/cli/zoo-cfg/cfg-keys.js'
-import { tables } from './generated/tables.js'
-import { textOf } from './page-list.js'
-import { rowsIn } from './tables.js'
+import { cfgKeys } from '../../lib/cli/zoo-cfg/cfg-keys.ts'
+import { tables } from './generated/tables.ts'
+import { textOf } from './page-list.ts'
+import { rowsIn } from './tables.ts'
 
 describe('docs/zookeeper/zoo-cfg.md', () => {
   const section = textOf('docs/zookeeper/zoo-cfg.md').split('\n## Keys\n')[1]!

@@ -3,10 +3,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connect } from '../../lib/index.js'
-import { builtFile, root } from '../support/built.js'
-import { RunningProgram } from '../support/running-program.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { connect } from '../../lib/index.ts'
+import { builtFile, root } from '../support/built.ts'
+import { RunningProgram } from '../support/running-program.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 const page = readFileSync(join(root, 'docs/operating/client-security.md'), 'utf8')
 const blocks = (language: string) =>

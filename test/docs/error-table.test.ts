@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { ownCodes, zookeeperCodes } from '../../lib/model/errors.js'
-import { root } from '../support/built.js'
-import { rowsUnder } from './tables.js'
+import { ownCodes, zookeeperCodes } from '../../lib/model/errors.ts'
+import { root } from '../support/built.ts'
+import { rowsUnder } from './tables.ts'
 
 const codes = new Set<string>([...Object.keys(zookeeperCodes), ...ownCodes])
 

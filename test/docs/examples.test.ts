@@ -1,9 +1,9 @@
 /** Runs the small programs of examples/ whose output no page shows. Checks that output, and that each one exits. */
 import { expect } from 'chai'
-import { builtFile, root } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { builtFile, root } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { RunningProgram } from '../support/running-program.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 describe('examples', function () {
   this.timeout(60_000)

@@ -1,9 +1,9 @@
 /** The example feature-flags.ts: an edit at one instance reaches the others, and the pages in a real browser. */
 import { expect } from 'chai'
-import { Browser, installedBrowser } from '../support/browser.js'
-import { builtFile, root } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
+import { Browser, installedBrowser } from '../support/browser.ts'
+import { builtFile, root } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { RunningProgram } from '../support/running-program.ts'
 
 describe('the example feature-flags', function () {
   this.timeout(60_000)

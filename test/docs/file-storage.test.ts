@@ -1,8 +1,8 @@
 /** A peer on the storage of examples/file-storage.ts, which uses only the exports of the package. */
 import { expect } from 'chai'
-import { FileStorage } from '../../examples/file-storage.js'
-import { json, Peer } from '../../lib/index.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { FileStorage } from '../../examples/file-storage.ts'
+import { json, Peer } from '../../lib/index.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 describe('a peer with a storage of its own', () => {
   const directory = testFolder()

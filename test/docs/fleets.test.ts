@@ -1,9 +1,9 @@
 /** The examples that run as three processes: each keeps its promise to the fleet when a process leaves. */
 import { expect } from 'chai'
-import { builtFile } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { builtFile } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { RunningProgram } from '../support/running-program.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 const PORTS = 20
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { eventually } from '../support/until.js'
-import { CLEAN_EXIT, followPage, stop } from './page-commands.js'
+import { eventually } from '../support/until.ts'
+import { CLEAN_EXIT, followPage, stop } from './page-commands.ts'
 
 const PAGE = 'docs/guide/getting-started.md'
 const LOCKED = /^has the lock$/

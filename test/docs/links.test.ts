@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
-import { sourcesIn } from '../architecture/source-files.js'
-import { root } from '../support/built.js'
-import { anchorsOf, linksOf } from './markdown.js'
-import { contributorPages, docs, isShipped, pages, textOf } from './page-list.js'
-import { rowsUnder } from './tables.js'
+import { sourcesIn } from '../architecture/source-files.ts'
+import { root } from '../support/built.ts'
+import { anchorsOf, linksOf } from './markdown.ts'
+import { contributorPages, docs, isShipped, pages, textOf } from './page-list.ts'
+import { rowsUnder } from './tables.ts'
 
 /** Released messages and alert rules name these sections, and the codes of `health()`. Users have copied the rules. */
 const NAMED_BY_RELEASES = [

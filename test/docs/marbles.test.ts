@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { diagrams, draw, folder } from './marbles.js'
-import { textOf } from './page-list.js'
+import { diagrams, draw, folder } from './marbles.ts'
+import { textOf } from './page-list.ts'
 
 describe('the marble diagrams', () => {
   for (const [name, diagram] of Object.entries(diagrams))

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { root } from '../support/built.js'
+import { root } from '../support/built.ts'
 
 interface Diagram {
   /** One text a column. */

@@ -5,10 +5,10 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { OF_READER, RunningProgram } from '../support/running-program.js'
-import { textOf } from './page-list.js'
+import { builtFile, root } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { OF_READER, RunningProgram } from '../support/running-program.ts'
+import { textOf } from './page-list.ts'
 
 export const CLEAN_EXIT = { code: 0, signal: null }
 

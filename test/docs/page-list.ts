@@ -1,7 +1,7 @@
 /** The pages that the tests read, by their paths from the root of the repository. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { root } from '../support/built.js'
+import { root } from '../support/built.ts'
 
 export const docs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter(name => name.endsWith('.md'))

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
+import { freeBasePort } from '../support/free-ports.ts'
+import { RunningProgram } from '../support/running-program.ts'
 
 const PORTS = 20
 

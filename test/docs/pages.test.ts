@@ -13,12 +13,12 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { OF_READER, RunningProgram } from '../support/running-program.js'
-import { joined, type Program, programsOf } from './markdown.js'
-import { pages, textOf } from './page-list.js'
-import { exactly, startMembers } from './page-members.js'
+import { builtFile, root } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { OF_READER, RunningProgram } from '../support/running-program.ts'
+import { joined, type Program, programsOf } from './markdown.ts'
+import { pages, textOf } from './page-list.ts'
+import { exactly, startMembers } from './page-members.ts'
 
 const KINDS = ['run', 'file', 'members', 'saved', 'excerpt', 'shape']
 /** On a busy machine, the peer of `start()` would warn of stalls. It keeps its data, as for a reader. */

@@ -1,8 +1,8 @@
 /** A program of the manual can be saved as an .mjs file. Those from `examples/` are TypeScript, and run compiled. */
 import { execFileSync } from 'node:child_process'
 import { expect } from 'chai'
-import { joined, programsOf } from './markdown.js'
-import { pages, textOf } from './page-list.js'
+import { joined, programsOf } from './markdown.ts'
+import { pages, textOf } from './page-list.ts'
 
 /** Only a process with this flag can parse a module without running it. */
 const FLAGS = ['--experimental-vm-modules', '--no-warnings']

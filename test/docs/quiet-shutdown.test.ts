@@ -1,9 +1,9 @@
 /** examples/quiet-shutdown.ts as real processes that get SIGTERM. */
 import { expect } from 'chai'
-import { builtFile } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
-import { testFolder } from '../support/temporary-folders.js'
+import { builtFile } from '../support/built.ts'
+import { freeBasePort } from '../support/free-ports.ts'
+import { RunningProgram } from '../support/running-program.ts'
+import { testFolder } from '../support/temporary-folders.ts'
 
 describe('the example quiet-shutdown', function () {
   this.timeout(120_000)

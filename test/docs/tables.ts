@@ -1,7 +1,7 @@
 /** Reads the tables of a documentation page, so that tests can compare them with the code. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../support/built.js'
+import { root } from '../support/built.ts'
 
 /** The cells of every row below a heading, up to the next heading of the same or a higher level. No header rows. */
 export function rowsUnder(page: string, heading: string): string[][] {

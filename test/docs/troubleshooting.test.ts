@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { healthCodes } from '../../lib/model/health-causes.js'
-import { textOf } from './page-list.js'
+import { healthCodes } from '../../lib/model/health-causes.ts'
+import { textOf } from './page-list.ts'
 
 describe('docs/troubleshooting.md', () => {
   it('has the codes of health() as its sections, each with a quoted line', () => {

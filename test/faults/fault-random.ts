@@ -1,5 +1,5 @@
 /** The seeded random numbers of the simulation, with two more draws for schedules of faults. */
-import { SeededRandom } from '../../lib/testing/seeded-random.js'
+import { SeededRandom } from '../../lib/testing/seeded-random.ts'
 
 export class FaultRandom extends SeededRandom {
   /** From `low` to `high`, both included. */

@@ -1,6 +1,6 @@
 /** How soon the peers of a random run suspect their leader. The same draw serves every depth. */
-import { protocolOptions } from '../../lib/core/protocol-options.js'
-import { SeededRandom } from '../../lib/testing/seeded-random.js'
+import { protocolOptions } from '../../lib/core/protocol-options.ts'
+import { SeededRandom } from '../../lib/testing/seeded-random.ts'
 
 /** Less than most pauses and partitions of a run, so leaders change long before `syncLimitTicks`. */
 export const SHORT_PROBE_TIMEOUT_MS = 60

@@ -3,16 +3,16 @@
  * random draws.
  */
 
-import { SeededRandom } from '../../lib/testing/seeded-random.js'
-import { type ClockFault, clockFaultKinds } from './faults/clock-faults.js'
-import { type NetworkFault, networkFaultKinds } from './faults/network-faults.js'
-import { type ProcessFault, processFaultKinds } from './faults/process-faults.js'
-import type { FamilyPlan, Sought } from './faults/strikes.js'
-import type { ChangeKind } from './members/member-requests.js'
-import { probeTimeoutOf, SHORT_PROBE_TIMEOUT_MS } from './probe-timeouts.js'
-import { damageKinds } from './world/disk/disk-damage.js'
-import { type DiskFault, writeFaultKinds } from './world/disk/simulated-disk.js'
-import type { WorldOptions } from './world/world.js'
+import { SeededRandom } from '../../lib/testing/seeded-random.ts'
+import { type ClockFault, clockFaultKinds } from './faults/clock-faults.ts'
+import { type NetworkFault, networkFaultKinds } from './faults/network-faults.ts'
+import { type ProcessFault, processFaultKinds } from './faults/process-faults.ts'
+import type { FamilyPlan, Sought } from './faults/strikes.ts'
+import type { ChangeKind } from './members/member-requests.ts'
+import { probeTimeoutOf, SHORT_PROBE_TIMEOUT_MS } from './probe-timeouts.ts'
+import { damageKinds } from './world/disk/disk-damage.ts'
+import { type DiskFault, writeFaultKinds } from './world/disk/simulated-disk.ts'
+import type { WorldOptions } from './world/world.ts'
 
 export const faultKinds = [
   'crash',

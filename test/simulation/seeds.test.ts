@@ -1,7 +1,7 @@
 /** A short run of the simulation. `npm run simulate` does the long ones. */
 import { expect } from 'chai'
-import { commandOf } from './campaign/job.js'
-import { run } from './run.js'
+import { commandOf } from './campaign/job.ts'
+import { run } from './run.ts'
 import {
   acls,
   badDisks,
@@ -20,7 +20,7 @@ import {
   slowLeader,
   weights,
   wipes,
-} from './scenario.js'
+} from './scenario.ts'
 
 /** Runs seeds 1 to `lastSeed` and expects no violation. Returns the fault counts of each run. */
 function holdsFor(lastSeed: number, scenario?: ScenarioChange): ReadonlyMap<string, number>[] {

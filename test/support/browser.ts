@@ -5,8 +5,8 @@ import { accessSync, constants } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
-import { Page } from './browser-page.js'
-import { temporaryFolder } from './temporary-folders.js'
+import { Page } from './browser-page.ts'
+import { temporaryFolder } from './temporary-folders.ts'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome', 'chrome']
 

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { buildSync } from 'esbuild'
-import { builtFile, root } from './built.js'
+import { builtFile, root } from './built.ts'
 
 /** Runs the text of a program. With `root` as its working directory, it can import the build as `vivarium`. */
 export function onBuild(program: string): string[] {

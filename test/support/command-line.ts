@@ -1,9 +1,9 @@
 /** Runs a command of `vivarium` in the process of the test, with streams and signals of its own. */
 import { EventEmitter, once } from 'node:events'
 import { Readable, Writable } from 'node:stream'
-import { commandTable } from '../../lib/cli/command-table.js'
-import { run } from '../../lib/cli/run.js'
-import { Stop } from '../../lib/cli/stop-signal.js'
+import { commandTable } from '../../lib/cli/command-table.ts'
+import { run } from '../../lib/cli/run.ts'
+import { Stop } from '../../lib/cli/stop-signal.ts'
 
 const { PATH } = process.env
 

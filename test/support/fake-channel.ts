@@ -5,30 +5,30 @@
  * - Events and answers of an attachment come from one FIFO.
  * - Each is delivered when all microtasks of the previous one have run.
  */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../lib/client/channel/channel.js'
-import { UpdateLocks } from '../../lib/client/channel/update-locks.js'
-import type { ErrorCode, Outcome } from '../../lib/model/errors.js'
-import { type SessionId, sessionIdFromBigint } from '../../lib/model/ids.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../lib/client/channel/channel.ts'
+import { UpdateLocks } from '../../lib/client/channel/update-locks.ts'
+import type { ErrorCode, Outcome } from '../../lib/model/errors.ts'
+import { type SessionId, sessionIdFromBigint } from '../../lib/model/ids.ts'
 import type {
   AddWatchMode,
   MultiStep,
   ObservedState,
   Request,
   SetWatchesRequest,
-} from '../../lib/model/messages/request.js'
+} from '../../lib/model/messages/request.ts'
 import {
   DONE,
   errorResponse,
   type ReadStepResponse,
   type Response,
   type StepResponse,
-} from '../../lib/model/messages/response.js'
-import type { WatchEvent } from '../../lib/model/messages/watch-event.js'
-import type { Acl } from '../../lib/model/tree/acl.js'
-import { joinPath, nameOf, parentOf, sequenceSuffix } from '../../lib/model/tree/path.js'
-import type { Stat } from '../../lib/model/tree/znode.js'
-import { isAfter, sameZxid, type Zxid, zxid } from '../../lib/model/zxid.js'
-import type { VirtualClock } from './virtual-clock.js'
+} from '../../lib/model/messages/response.ts'
+import type { WatchEvent } from '../../lib/model/messages/watch-event.ts'
+import type { Acl } from '../../lib/model/tree/acl.ts'
+import { joinPath, nameOf, parentOf, sequenceSuffix } from '../../lib/model/tree/path.ts'
+import type { Stat } from '../../lib/model/tree/znode.ts'
+import { isAfter, sameZxid, type Zxid, zxid } from '../../lib/model/zxid.ts'
+import type { VirtualClock } from './virtual-clock.ts'
 
 interface Znode {
   data: Uint8Array | null

@@ -5,8 +5,8 @@
  * - Waits end by condition, not after a fixed time.
  */
 import { expect } from 'chai'
-import type { ErrorCode, LogFields, Logger, Outcome, Peer } from '../../lib/index.js'
-import { ZooKeeperError } from '../../lib/index.js'
+import type { ErrorCode, LogFields, Logger, Outcome, Peer } from '../../lib/index.ts'
+import { ZooKeeperError } from '../../lib/index.ts'
 
 /** Returns the error with which the call must reject, or which the function must throw. */
 export async function refused(

@@ -1,5 +1,5 @@
 /** Runs the compliance suites of the package as tests of this repository. */
-import type { Check } from '../../lib/testing/compliance/index.js'
+import type { Check } from '../../lib/testing/compliance/index.ts'
 
 export function runChecks(title: string, checks: readonly Check[]): void {
   describe(title, () => {

@@ -1,9 +1,9 @@
 /** Lets the peers of this process number sequential znodes as if their parents had been in use for years. */
-import type { PrepareContext } from '../../lib/core/operations/operation.js'
-import { create } from '../../lib/core/operations/writes/create.js'
-import { multi } from '../../lib/core/operations/writes/multi.js'
-import type { CreateRequest } from '../../lib/model/messages/request.js'
-import { parentOf, sequenceSuffix } from '../../lib/model/tree/path.js'
+import type { PrepareContext } from '../../lib/core/operations/operation.ts'
+import { create } from '../../lib/core/operations/writes/create.ts'
+import { multi } from '../../lib/core/operations/writes/multi.ts'
+import type { CreateRequest } from '../../lib/model/messages/request.ts'
+import { parentOf, sequenceSuffix } from '../../lib/model/tree/path.ts'
 
 /**
  * Returns a function that undoes it.

@@ -2,7 +2,7 @@
  * Real time without the pauses of this process, for tests of peers that share it. With this clock a busy machine causes
  * no election, expiry, timeout or reported stall, however short the ticks are.
  */
-import type { PeerOptions } from '../../lib/index.js'
+import type { PeerOptions } from '../../lib/index.ts'
 
 /** A pending timer wakes up this often, to show that the process runs. */
 const POLL_MS = 20

@@ -5,15 +5,15 @@
  * - `cut` approximates a power failure. It closes the network first, so the peer cannot hand over.
  */
 import { join } from 'node:path'
-import { type Client, Peer, type PeerOptions, type Transport, text } from '../../lib/index.js'
-import type { PeerId } from '../../lib/model/ids.js'
-import { MemoryStorage } from '../../lib/storage/memory/memory-storage.js'
-import { ipc } from '../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../transports/memory/index.js'
-import { tcp } from '../../transports/tcp/index.js'
-import { freePorts } from './free-ports.js'
-import { steadyClock } from './steady-clock.js'
-import { removeFolder, temporaryFolder } from './temporary-folders.js'
+import { type Client, Peer, type PeerOptions, type Transport, text } from '../../lib/index.ts'
+import type { PeerId } from '../../lib/model/ids.ts'
+import { MemoryStorage } from '../../lib/storage/memory/memory-storage.ts'
+import { ipc } from '../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../transports/memory/index.ts'
+import { tcp } from '../../transports/tcp/index.ts'
+import { freePorts } from './free-ports.ts'
+import { steadyClock } from './steady-clock.ts'
+import { removeFolder, temporaryFolder } from './temporary-folders.ts'
 
 export type EnsembleKind = 'memory' | 'tcp and LevelDB' | 'ipc and LevelDB'
 

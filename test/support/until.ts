@@ -1,7 +1,7 @@
 /** Waits on real time, with a deadline. */
 import { setTimeout as pause } from 'node:timers/promises'
 
-export { turns, until } from '../../lib/testing/compliance/until.js'
+export { turns, until } from '../../lib/testing/compliance/until.ts'
 
 /**
  * Repeats an attempt until it does not throw, and resolves with its result. Rejects with its last error at the

@@ -2,7 +2,7 @@
  * A deterministic clock that advances only when a test says so. It also reports timers that were left behind.
  * - Timers fire in the order of their time, then of their creation.
  */
-import type { Clock } from '../../lib/platform/clock.js'
+import type { Clock } from '../../lib/platform/clock.ts'
 
 interface Timer {
   readonly at: number

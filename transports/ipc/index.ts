@@ -1,2 +1,2 @@
 /** The entry point `vivarium/transports/ipc`. */
-export { type IpcOptions, ipc } from './ipc-transport.js'
+export { type IpcOptions, ipc } from './ipc-transport.ts'

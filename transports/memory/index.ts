@@ -1,2 +1,2 @@
 /** The entry point `vivarium/transports/memory`. */
-export { type MemoryNetwork, type MemoryOptions, memory, memoryNetwork } from './memory-transport.js'
+export { type MemoryNetwork, type MemoryOptions, memory, memoryNetwork } from './memory-transport.ts'

@@ -6,16 +6,16 @@
  * - Handlers are never called from within a call of either owner. `closed` is called exactly once.
  */
 
-import { invariant } from '../../lib/model/invariant.js'
-import { setImmediate } from '../../lib/platform/timers.js'
+import { invariant } from '../../lib/model/invariant.ts'
+import { setImmediate } from '../../lib/platform/timers.ts'
 import {
   type Connection,
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
-} from '../../lib/platform/transport/transport.js'
-import { transportError } from '../../lib/platform/transport/transport-errors.js'
+} from '../../lib/platform/transport/transport.ts'
+import { transportError } from '../../lib/platform/transport/transport-errors.ts'
 
 const HIGH_WATER_BYTES = 1024 * 1024
 /** Added to the size of each frame, so that empty frames also count towards the limits. */

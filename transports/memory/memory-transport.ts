@@ -4,12 +4,12 @@
  * - Networks share nothing.
  * - Frames are copied. Events come in later turns of the event loop, as from a socket.
  */
-import { ZooKeeperError } from '../../lib/model/errors.js'
-import { type Checks, isObject, must, optionErrors, throwIfAny } from '../../lib/platform/option-checks.js'
-import { clearImmediate, setImmediate } from '../../lib/platform/timers.js'
-import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
-import { dialAborted, noListener, transportClosed } from '../../lib/platform/transport/transport-errors.js'
-import { MemoryLink } from './memory-link.js'
+import { ZooKeeperError } from '../../lib/model/errors.ts'
+import { type Checks, isObject, must, optionErrors, throwIfAny } from '../../lib/platform/option-checks.ts'
+import { clearImmediate, setImmediate } from '../../lib/platform/timers.ts'
+import type { Connection, Transport } from '../../lib/platform/transport/transport.ts'
+import { dialAborted, noListener, transportClosed } from '../../lib/platform/transport/transport-errors.ts'
+import { MemoryLink } from './memory-link.ts'
 
 const SCHEME = 'memory://'
 const NAME_LENGTH_MAX = 100

@@ -1,2 +1,2 @@
 /** The entry point `vivarium/transports/stream`, for transports of your own. Exports only. */
-export { StreamLink, type StreamLinkOptions } from '../stream-link.js'
+export { StreamLink, type StreamLinkOptions } from '../stream-link.ts'

@@ -1,4 +1,4 @@
 /** The entry point `vivarium/transports/tcp`. */
 
-export type { TcpOptions, TlsOptions } from './tcp-options.js'
-export { tcp } from './tcp-transport.js'
+export type { TcpOptions, TlsOptions } from './tcp-options.ts'
+export { tcp } from './tcp-transport.ts'

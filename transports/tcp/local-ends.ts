@@ -5,8 +5,8 @@
  * It waits for a dial that succeeds from another address. Until then, the lost address may return.
  */
 import type { Socket } from 'node:net'
-import { outerAddresses } from './own-networks.js'
-import { isLoopback } from './tcp-address.js'
+import { outerAddresses } from './own-networks.ts'
+import { isLoopback } from './tcp-address.ts'
 
 export class LocalEnds {
   /** Only addresses that the machine has listed. Others work too, such as those of an interface that is down. */

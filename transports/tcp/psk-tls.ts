@@ -8,7 +8,7 @@
 import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, createServer, type SecureContext, type Server, type TLSSocket } from 'node:tls'
-import type { Role } from './shared-secret.js'
+import type { Role } from './shared-secret.ts'
 
 /** Bun and Deno ignore `pskCallback`. BoringSSL, which Electron uses, does not call it in TLS 1.3. */
 export const RUNTIME_HAS_PSK = !['bun', 'deno', 'electron'].some(name => name in process.versions)

@@ -10,8 +10,8 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { DNS_TRY_MS } from '../../lib/model/timing.js'
-import { transportError } from '../../lib/platform/transport/transport-errors.js'
+import { DNS_TRY_MS } from '../../lib/model/timing.ts'
+import { transportError } from '../../lib/platform/transport/transport-errors.ts'
 
 const { SystemRoot = 'C:\\Windows' } = process.env
 const HOSTS_FILE = process.platform === 'win32' ? join(SystemRoot, 'System32', 'drivers', 'etc', 'hosts') : '/etc/hosts'

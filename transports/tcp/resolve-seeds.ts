@@ -2,8 +2,8 @@
  * The addresses of all peers behind a name: its A and AAAA records with one port, or its SRV records.
  * Priority and weight of SRV records are ignored, because every peer is contacted.
  */
-import { type NameService, resolveHost, searchDns } from './resolve-host.js'
-import { formatTcpAddress, isHostName } from './tcp-address.js'
+import { type NameService, resolveHost, searchDns } from './resolve-host.ts'
+import { formatTcpAddress, isHostName } from './tcp-address.ts'
 
 /**
  * @example await resolveSeeds({ name: 'peers', port: 2888 }, signal) // ['tcp://10.0.0.1:2888', 'tcp://10.0.0.2:2888']

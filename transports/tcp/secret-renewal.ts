@@ -6,7 +6,7 @@
  * - A renewal frame begins with bytes that only this session has. No frame of the owner is taken for one.
  * Layout: tag (16), then a proof (32) for each secret.
  */
-import { otherRole, PROOF_BYTES, type Role, type SharedSecret } from './shared-secret.js'
+import { otherRole, PROOF_BYTES, type Role, type SharedSecret } from './shared-secret.ts'
 
 export const RENEWAL_LABEL = 'EXPORTER-vivarium-renewal'
 const TAG_BYTES = 16

@@ -7,8 +7,8 @@
  */
 import { isIPv6 } from 'node:net'
 import { resolve } from 'node:path'
-import { ZooKeeperError } from '../../lib/model/errors.js'
-import { isBytes } from '../../lib/model/is-bytes.js'
+import { ZooKeeperError } from '../../lib/model/errors.ts'
+import { isBytes } from '../../lib/model/is-bytes.ts'
 import {
   type Checks,
   isObject,
@@ -18,11 +18,11 @@ import {
   throwIfAny,
   trueOrFalse,
   wholeNumber,
-} from '../../lib/platform/option-checks.js'
-import { RUNTIME_METHODS } from './secret-exchange.js'
-import { SecretFile } from './secret-file.js'
-import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.js'
-import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.js'
+} from '../../lib/platform/option-checks.ts'
+import { RUNTIME_METHODS } from './secret-exchange.ts'
+import { SecretFile } from './secret-file.ts'
+import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.ts'
+import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.ts'
 
 /**
  * Mutual TLS (1.2 or newer): each side shows a certificate signed by `ca`. PEM, as text or bytes.

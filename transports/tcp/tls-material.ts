@@ -5,8 +5,8 @@
  * - A certificate that other peers will refuse (expired, of one usage only, without its intermediate) is a warning.
  */
 import { X509Certificate } from 'node:crypto'
-import { textOf } from '../../lib/platform/text-file.js'
-import type { TlsOptions } from './tcp-options.js'
+import { textOf } from '../../lib/platform/text-file.ts'
+import type { TlsOptions } from './tcp-options.ts'
 
 const BLOCK = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]+-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g
 /** Object identifiers of extended key usages. */

@@ -7,10 +7,10 @@
  */
 import { isIP, type Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
-import type { HealthCode } from '../../lib/model/health-causes.js'
-import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
-import { frameHeader } from '../../lib/platform/transport/frame.js'
-import { encodeRefusal } from '../../lib/platform/transport/handshake.js'
+import type { HealthCode } from '../../lib/model/health-causes.ts'
+import { clearTimeout, setTimeout } from '../../lib/platform/timers.ts'
+import { frameHeader } from '../../lib/platform/transport/frame.ts'
+import { encodeRefusal } from '../../lib/platform/transport/handshake.ts'
 
 export interface Verdict {
   /** The names in the certificate. Proven only without a `refusal`. */

@@ -3,9 +3,9 @@
  * It blocks only between its writes. So a slow write has waited for a peer, and not for its own caller.
  */
 import { setTimeout } from 'node:timers/promises'
-import type { Peer } from '../../../lib/index.js'
-import { monotonicMs } from '../../machine.js'
-import { valueAt } from '../values.js'
+import type { Peer } from '../../../lib/index.ts'
+import { monotonicMs } from '../../machine.ts'
+import { valueAt } from '../values.ts'
 
 const BYTES = 100
 const PAUSE_MS = 20

@@ -1,7 +1,7 @@
 /** Measures the longest gap between two turns of a member's event loop, and runs the work that may cause one. */
 import { createWriteStream } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import type { Peer } from '../../../lib/index.js'
+import type { Peer } from '../../../lib/index.ts'
 
 const LOOK_MS = 500
 const LOOKS_MAX = 120

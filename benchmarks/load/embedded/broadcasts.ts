@@ -8,12 +8,12 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
-import { type Peer, text } from '../../../lib/index.js'
-import { Bus } from '../../../lib/recipes/index.js'
-import { monotonicMs } from '../../machine.js'
-import { openRedis, type RedisClient, redisAdapter } from '../../redis-clients.js'
-import { distribution } from '../../statistics.js'
-import type { Deliveries, FleetLoad } from './topics-and-limits.js'
+import { type Peer, text } from '../../../lib/index.ts'
+import { Bus } from '../../../lib/recipes/index.ts'
+import { monotonicMs } from '../../machine.ts'
+import { openRedis, type RedisClient, redisAdapter } from '../../redis-clients.ts'
+import { distribution } from '../../statistics.ts'
+import type { Deliveries, FleetLoad } from './topics-and-limits.ts'
 
 export interface Broadcasts extends FleetLoad {
   readonly kind: 'broadcasts'
@@ -117,7 +117,7 @@ async function openSocketIo(peer: Peer, job: Broadcasts, listener: Listener): Pr
 
 async function openAdapter(peer: Peer, { name, inFlight, redisPort }: Broadcasts) {
   if (redisPort === undefined) {
-    const { createAdapter } = await import('../../../lib/integrations/socket.io/index.js')
+    const { createAdapter } = await import('../../../lib/integrations/socket.io/index.ts')
     const zk = await peer.client()
     return { adapter: await createAdapter(zk, `/buses/${name}`), close: () => zk.close() }
   }

@@ -1,10 +1,10 @@
 /** Reads and writes from inside a member, as an application with its own peer makes them. */
-import type { Client, Peer } from '../../../lib/index.js'
-import { threadClock } from '../../machine.js'
-import { closedLoop, type Load, type Window } from '../closed-loop.js'
-import { openLoop, type Pace } from '../open-loop.js'
-import { PACED_BYTES, type PacedLoad } from '../paced-writes.js'
-import { VALUES, valueAt, valuesOf } from '../values.js'
+import type { Client, Peer } from '../../../lib/index.ts'
+import { threadClock } from '../../machine.ts'
+import { closedLoop, type Load, type Window } from '../closed-loop.ts'
+import { openLoop, type Pace } from '../open-loop.ts'
+import { PACED_BYTES, type PacedLoad } from '../paced-writes.ts'
+import { VALUES, valueAt, valuesOf } from '../values.ts'
 
 const ROOT = '/embedded'
 const PACED = '/paced'

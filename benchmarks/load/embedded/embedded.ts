@@ -2,17 +2,17 @@
  * The jobs that run inside a member of vivarium, as in an application with its own peer.
  * The CPU time of such a load is part of its server's.
  */
-import type { Peer } from '../../../lib/index.js'
-import type { Load } from '../closed-loop.js'
-import type { PacedLoad } from '../paced-writes.js'
-import { type BlockingWrites, blockingWrites, type WriteDelays } from './blocking-writes.js'
-import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.js'
-import type { Broadcasts } from './broadcasts.js'
-import { type EmbeddedCalls, type EmbeddedPacedWrites, embeddedCalls, embeddedPacedWrites } from './embedded-calls.js'
-import { liveBytes } from './live-bytes.js'
-import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
-import { type MirrorReads, mirrorReads } from './mirrors.js'
-import type { Decisions, Deliveries, Messages } from './topics-and-limits.js'
+import type { Peer } from '../../../lib/index.ts'
+import type { Load } from '../closed-loop.ts'
+import type { PacedLoad } from '../paced-writes.ts'
+import { type BlockingWrites, blockingWrites, type WriteDelays } from './blocking-writes.ts'
+import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.ts'
+import type { Broadcasts } from './broadcasts.ts'
+import { type EmbeddedCalls, type EmbeddedPacedWrites, embeddedCalls, embeddedPacedWrites } from './embedded-calls.ts'
+import { liveBytes } from './live-bytes.ts'
+import { type LocalLoad, type LocalReads, localReads } from './local-reads.ts'
+import { type MirrorReads, mirrorReads } from './mirrors.ts'
+import type { Decisions, Deliveries, Messages } from './topics-and-limits.ts'
 
 export type MemberJob =
   | EmbeddedCalls
@@ -59,11 +59,11 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
     case 'mirror reads':
       return mirrorReads(peer, job)
     case 'decisions':
-      return import('./topics-and-limits.js').then(({ decisions }) => decisions(peer, job))
+      return import('./topics-and-limits.ts').then(({ decisions }) => decisions(peer, job))
     case 'messages':
-      return import('./topics-and-limits.js').then(({ messages }) => messages(peer, job))
+      return import('./topics-and-limits.ts').then(({ messages }) => messages(peer, job))
     case 'broadcasts':
-      return import('./broadcasts.js').then(({ broadcasts }) => broadcasts(peer, job))
+      return import('./broadcasts.ts').then(({ broadcasts }) => broadcasts(peer, job))
     case 'watch loop':
       return Promise.resolve(watchLoop())
     case 'longest block':
@@ -73,7 +73,7 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
     case 'backup':
       return backup(peer, job.file)
     case 'serve HTTP':
-      return import('../http.js').then(({ serveHttp }) => serveHttp())
+      return import('../http.ts').then(({ serveHttp }) => serveHttp())
     case 'liveBytes':
       return liveBytes()
   }

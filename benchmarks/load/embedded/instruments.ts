@@ -7,11 +7,11 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { join } from 'node:path'
 import { TracerProvider } from '@opentelemetry/sdk-trace'
-import { freePorts } from '../../../lib/cli/bench/free-ports.js'
-import { type Client, Peer } from '../../../lib/index.js'
-import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { median } from '../../statistics.js'
+import { freePorts } from '../../../lib/cli/bench/free-ports.ts'
+import { type Client, Peer } from '../../../lib/index.ts'
+import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { median } from '../../statistics.ts'
 
 export const SETTINGS = {
   control: 'nothing (the noise)',

@@ -1,7 +1,7 @@
 /** Reads inside a member, without a socket: how fast can one loop of an application make them? */
-import type { Client, Peer } from '../../../lib/index.js'
-import type { Window } from '../closed-loop.js'
-import { KEYS, prepare } from './embedded-calls.js'
+import type { Client, Peer } from '../../../lib/index.ts'
+import type { Window } from '../closed-loop.ts'
+import { KEYS, prepare } from './embedded-calls.ts'
 
 /** Local reads yield to the event loop after this many ms. */
 const SLICE_MS = 10

@@ -1,6 +1,6 @@
 /** How fast a mirror inside a member is read. */
-import { json, type Mirror, type Peer } from '../../../lib/index.js'
-import type { LocalLoad } from './local-reads.js'
+import { json, type Mirror, type Peer } from '../../../lib/index.ts'
+import type { LocalLoad } from './local-reads.ts'
 
 const ROOT = '/mirrored'
 const NAMES = Array.from({ length: 1000 }, (_, n) => `service-${n}`)

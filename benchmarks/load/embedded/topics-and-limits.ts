@@ -3,12 +3,12 @@
  * The members begin at one moment of the monotonic clock, which they share.
  */
 import { setImmediate, setTimeout } from 'node:timers/promises'
-import { type Peer, text } from '../../../lib/index.js'
-import { RateLimiter, Topic } from '../../../lib/recipes/index.js'
-import { monotonicMs } from '../../machine.js'
-import { flexibleLimiter, openRedis } from '../../redis-clients.js'
-import { distribution } from '../../statistics.js'
-import { closedLoop, type Load, type Window } from '../closed-loop.js'
+import { type Peer, text } from '../../../lib/index.ts'
+import { RateLimiter, Topic } from '../../../lib/recipes/index.ts'
+import { monotonicMs } from '../../machine.ts'
+import { flexibleLimiter, openRedis } from '../../redis-clients.ts'
+import { distribution } from '../../statistics.ts'
+import { closedLoop, type Load, type Window } from '../closed-loop.ts'
 
 export interface FleetLoad extends Window {
   /** Of the topic or limiter. Each measurement has a new one. */

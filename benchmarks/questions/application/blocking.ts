@@ -2,10 +2,10 @@
  * Question: what do applications that block their event loops cost an ensemble?
  * The applications of all three members write and block. Those of `embedded` share their thread with the peer.
  */
-import { Contest } from '../../contest.js'
-import type { Applications } from '../../ensembles/vivarium.js'
-import { BLOCK_EVERY_MS, type BlockingWrites, SLOW_WRITE_MS } from '../../load/embedded/blocking-writes.js'
-import type { Figure, FreshQuestion } from '../../question.js'
+import { Contest } from '../../contest.ts'
+import type { Applications } from '../../ensembles/vivarium.ts'
+import { BLOCK_EVERY_MS, type BlockingWrites, SLOW_WRITE_MS } from '../../load/embedded/blocking-writes.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
 
 /** A round takes this many times `--seconds`. */
 const LENGTH = 8

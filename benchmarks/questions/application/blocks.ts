@@ -3,9 +3,9 @@
  * The ensemble has one voter and one observer, so that no process waits for a core. Each round has a new one.
  */
 import { join } from 'node:path'
-import { Contest, type ContestOptions } from '../../contest.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { treeSize } from './restart.js'
+import { Contest, type ContestOptions } from '../../contest.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { treeSize } from './restart.ts'
 
 /** So that the whole tree is in one checkpoint. It comes when the peer is quiet, after a sixteenth of this. */
 const LOG_BYTES_PER_ZNODE = 1000

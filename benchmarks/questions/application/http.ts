@@ -6,12 +6,12 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { Contest, type ContestOptions } from '../../contest.js'
-import { httpRequests } from '../../load/http.js'
-import { OWN_GROUP, owned } from '../../processes.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { median, quantile } from '../../statistics.js'
-import { warmUp } from '../warm-up.js'
+import { Contest, type ContestOptions } from '../../contest.ts'
+import { httpRequests } from '../../load/http.ts'
+import { OWN_GROUP, owned } from '../../processes.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { median, quantile } from '../../statistics.ts'
+import { warmUp } from '../warm-up.ts'
 
 const BARE = fileURLToPath(new URL('../../programs/bare-http.js', import.meta.url))
 /** Of the writes, and of the requests. */

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { ROOT } from '../../root.js'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { ROOT } from '../../root.ts'
 
 export const installedPackage: FreshQuestion = {
   name: 'package',

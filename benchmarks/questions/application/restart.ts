@@ -2,12 +2,12 @@
  * Question: how soon does a restarted server take writes, and how much of that is due to its tree?
  * A follower is killed. The time runs from the start of its process to the first write that it acknowledges.
  */
-import { Contest, type ContestOptions } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { median } from '../../statistics.js'
-import { filled } from '../ensemble/memory.js'
-import { nextWrite } from '../ensemble/next-write.js'
+import { Contest, type ContestOptions } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { median } from '../../statistics.ts'
+import { filled } from '../ensemble/memory.ts'
+import { nextWrite } from '../ensemble/next-write.ts'
 
 /** A tenth of the largest tree. */
 export const treeSize = ({ nodes }: ContestOptions): number => Math.ceil(nodes / 10)

@@ -3,16 +3,16 @@
  * Each round has new servers. The contestants write in turn, through a follower. Then all rest at the same time.
  */
 import { setTimeout } from 'node:timers/promises'
-import { Contest, type ContestOptions } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { leaderLast } from '../../ensembles/ensemble.js'
-import { type MinimalEnsemble, startMinimal } from '../../ensembles/minimal.js'
-import { etcdPacedWrites } from '../../load/etcd-calls.js'
-import type { Pace } from '../../load/open-loop.js'
-import type { PacedLoad } from '../../load/paced-writes.js'
-import { threadClock } from '../../machine.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { median } from '../../statistics.js'
+import { Contest, type ContestOptions } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { leaderLast } from '../../ensembles/ensemble.ts'
+import { type MinimalEnsemble, startMinimal } from '../../ensembles/minimal.ts'
+import { etcdPacedWrites } from '../../load/etcd-calls.ts'
+import type { Pace } from '../../load/open-loop.ts'
+import type { PacedLoad } from '../../load/paced-writes.ts'
+import { threadClock } from '../../machine.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { median } from '../../statistics.ts'
 
 export const SPARSE_PER_SECOND = 1000 / 60
 /** The writes and the rest each take this many times `--seconds`. */

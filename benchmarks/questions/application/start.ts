@@ -2,10 +2,10 @@
  * Question: what does a lone peer on disk add to the start of Node.js, up to its first write?
  * The lone peer of the contestant `start` has a thread, as a member of `start()` does.
  */
-import { inTurns } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { type Start, startAboveBare } from '../../starts.js'
+import { inTurns } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { type Start, startAboveBare } from '../../starts.ts'
 
 /** A start is short, so it gets more rounds. */
 const STARTS_PER_ROUND = 3

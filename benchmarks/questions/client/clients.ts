@@ -2,14 +2,14 @@
  * Question: how does `connect()` compare with the two ZooKeeper clients on npm, in calls a second and in CPU time?
  * Each has one session with the leader of the same ensemble: Apache ZooKeeper's, or vivarium's if that is absent.
  */
-import { type Row, rows } from '../../clients/rows.js'
-import type { Contestant } from '../../contestants.js'
-import type { Library } from '../../load/client-calls.js'
-import type { Load } from '../../load/closed-loop.js'
-import { type NpmClient, whyAbsent } from '../../npm-clients.js'
-import type { Figure, Question } from '../../question.js'
-import { mergeDistributions } from '../../statistics.js'
-import { WARM_MS } from '../calls.js'
+import { type Row, rows } from '../../clients/rows.ts'
+import type { Contestant } from '../../contestants.ts'
+import type { Library } from '../../load/client-calls.ts'
+import type { Load } from '../../load/closed-loop.ts'
+import { type NpmClient, whyAbsent } from '../../npm-clients.ts'
+import type { Figure, Question } from '../../question.ts'
+import { mergeDistributions } from '../../statistics.ts'
+import { WARM_MS } from '../calls.ts'
 
 const rivals: readonly (readonly [Library, NpmClient])[] = [
   ['node-zookeeper-client', 'node-zookeeper-client'],

@@ -2,10 +2,10 @@
  * Question: how many reads a second can an application make from its own peer, without a socket?
  * `Client.get` keeps its session's order. `peer.view.get` is synchronous and has no order.
  */
-import type { Contest } from '../../contest.js'
-import type { LocalReads } from '../../load/embedded/local-reads.js'
-import type { MirrorReads } from '../../load/embedded/mirrors.js'
-import type { Figure, Question } from '../../question.js'
+import type { Contest } from '../../contest.ts'
+import type { LocalReads } from '../../load/embedded/local-reads.ts'
+import type { MirrorReads } from '../../load/embedded/mirrors.ts'
+import type { Figure, Question } from '../../question.ts'
 
 const WARM_MS = 500
 const BYTES = 100

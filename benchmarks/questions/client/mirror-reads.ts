@@ -1,6 +1,6 @@
 /** Question: how many reads a second can an application make from a mirror, such as settings on every request? */
-import type { Question } from '../../question.js'
-import { measureReads } from './local-reads.js'
+import type { Question } from '../../question.ts'
+import { measureReads } from './local-reads.ts'
 
 const WARM_MS = 500
 

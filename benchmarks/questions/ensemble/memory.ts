@@ -4,10 +4,10 @@
  * The servers are at rest by then: what they buffer for a snapshot or a checkpoint does not grow with the number.
  */
 import { setTimeout as rest } from 'node:timers/promises'
-import type { Contest } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
-import type { Figure, Question } from '../../question.js'
+import type { Contest } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.ts'
+import type { Figure, Question } from '../../question.ts'
 
 const SESSIONS = 3000
 /** A share of the largest tree. */

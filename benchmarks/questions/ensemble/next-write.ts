@@ -1,8 +1,8 @@
 /** When does an ensemble, or one server of it, take the next write? */
-import type { Contest } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { ask } from '../../ensembles/etcd.js'
-import { monotonicMs } from '../../machine.js'
+import type { Contest } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { ask } from '../../ensembles/etcd.ts'
+import { monotonicMs } from '../../machine.ts'
 
 const EVERY_MS = 10
 

@@ -1,7 +1,7 @@
 /** Question: what the README says below its table. The calls are those of `members`, whose figures it does not repeat. */
-import type { Figure, FreshQuestion } from '../../question.js'
-import { measure, withServices } from './everyday.js'
-import { killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.js'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { measure, withServices } from './everyday.ts'
+import { killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.ts'
 
 const TABLE = 'confirmed'
 const PLACES = ['far-store', 'sql-store', 'on-disks'] as const

@@ -1,7 +1,7 @@
 /** The contestant `former`: this version's instance with the package of another built checkout. */
 import { cp, readFile, symlink } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { copyBenchmarks } from '../../other-build.js'
+import { copyBenchmarks } from '../../other-build.ts'
 
 /** Writes only to `folder`. Resolves with the instance's program, and the version of the package. */
 export async function formerInstance(checkout: string, folder: string): Promise<{ program: string; version: string }> {

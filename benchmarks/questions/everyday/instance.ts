@@ -1,10 +1,10 @@
 /** One instance of a service, as a process. service.ts starts it, and calls its steps. A failed call ends it. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Latencies } from '../../../lib/cli/bench/latencies.js'
-import { closedLoop, monotonicMs, openLoop } from '../../../lib/cli/bench/loops.js'
-import type { ownProducts } from './own-products.js'
-import { peerProducts } from './peer-products.js'
-import { type OpenProduct, RETRY_MS, type Shared, type UpdateKind } from './product.js'
+import { Latencies } from '../../../lib/cli/bench/latencies.ts'
+import { closedLoop, monotonicMs, openLoop } from '../../../lib/cli/bench/loops.ts'
+import type { ownProducts } from './own-products.ts'
+import { peerProducts } from './peer-products.ts'
+import { type OpenProduct, RETRY_MS, type Shared, type UpdateKind } from './product.ts'
 
 export type ProductName = keyof typeof ownProducts | keyof typeof peerProducts
 export type Steps = typeof steps
@@ -30,7 +30,7 @@ const arrivals: Arrival[] = []
 const arrived = (sentAt: number) => void (sentAt > 0 && arrivals.push({ sentAt, at: monotonicMs() }))
 // The memory of another product's instance must not include vivarium.
 const products: Partial<Record<ProductName, OpenProduct>> =
-  productName in peerProducts ? peerProducts : (await import('./own-products.js')).ownProducts
+  productName in peerProducts ? peerProducts : (await import('./own-products.ts')).ownProducts
 const product = await products[productName]!(place, arrived)
 let put: (value: number) => Promise<unknown>
 let shared: Shared | undefined

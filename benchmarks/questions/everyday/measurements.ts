@@ -1,11 +1,11 @@
 /** The measurements of a service. Single calls come from the second instance, which does not lead. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { eventually } from '../../ensembles/ensemble.js'
-import { monotonicMs } from '../../machine.js'
-import { median } from '../../statistics.js'
-import type { Arrival } from './instance.js'
-import type { UpdateKind } from './product.js'
-import type { Service } from './service.js'
+import { eventually } from '../../ensembles/ensemble.ts'
+import { monotonicMs } from '../../machine.ts'
+import { median } from '../../statistics.ts'
+import type { Arrival } from './instance.ts'
+import type { UpdateKind } from './product.ts'
+import type { Service } from './service.ts'
 
 export interface Measurement {
   readonly rows: readonly (readonly [id: string, what: string, unit: '/s' | 'ms' | 'µs'])[]

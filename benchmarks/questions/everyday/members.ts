@@ -3,15 +3,15 @@
  * three of etcd. Three instances of a service call each of them, with the same steps.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type ContestOptions, inTurns, JVM_COMPILERS } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { threadClock } from '../../machine.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { type Sample, type Settling, settle } from '../../settling.js'
-import { measure, withServices } from './everyday.js'
-import { callsInAll, killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.js'
-import { memoryFigures, REST_MS } from './resident.js'
-import type { Service } from './service.js'
+import { type ContestOptions, inTurns, JVM_COMPILERS } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { threadClock } from '../../machine.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { type Sample, type Settling, settle } from '../../settling.ts'
+import { measure, withServices } from './everyday.ts'
+import { callsInAll, killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.ts'
+import { memoryFigures, REST_MS } from './resident.ts'
+import type { Service } from './service.ts'
 
 const TABLE = 'members'
 /** A multiple of the heartbeat interval of each product, so the kill meets that interval anywhere. */

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { freePorts } from '../../../lib/cli/bench/free-ports.js'
-import { settings, start } from '../../../lib/index.js'
-import { Lock, Queue } from '../../../lib/recipes/index.js'
-import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.js'
+import { freePorts } from '../../../lib/cli/bench/free-ports.ts'
+import { settings, start } from '../../../lib/index.ts'
+import { Lock, Queue } from '../../../lib/recipes/index.ts'
+import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.ts'
 
 export const ownProducts = {
   'in-memory': (folder, changed) => withRecipes(inFolder(folder), changed),
@@ -63,7 +63,7 @@ async function withRecipes(variables: Variables, changed: Listener): Promise<Pro
     write: (key, value) => zk.set(`/${key}`, value, { upsert: true }),
     async share() {
       // The package of `former` may lack this export.
-      const { sharedValue } = await import('../../../lib/index.js')
+      const { sharedValue } = await import('../../../lib/index.ts')
       const setting = await sharedValue(zk, '/config', { initial: { value: 0 } })
       const count = await sharedValue(zk, '/shared-count', { initial: 0 })
       return {

@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { requireClient } from '../../peers/clients.js'
-import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.js'
-import { sharedByHand } from './shared-by-hand.js'
+import { requireClient } from '../../peers/clients.ts'
+import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.ts'
+import { sharedByHand } from './shared-by-hand.ts'
 
 export const peerProducts = {
   ZooKeeper: zookeeper,

@@ -1,10 +1,10 @@
 /** Question: how much resident memory does a service pay for each product, in its instances and in further servers? */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { ContestOptions } from '../../contest.js'
-import { bareMiB, type Memory, memoryMiB, peaksDuring } from '../../machine.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { type ServiceName, variants, withServices } from './everyday.js'
-import type { Service } from './service.js'
+import type { ContestOptions } from '../../contest.ts'
+import { bareMiB, type Memory, memoryMiB, peaksDuring } from '../../machine.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { type ServiceName, variants, withServices } from './everyday.ts'
+import type { Service } from './service.ts'
 
 /** V8 collects once some 8 s after a start. */
 export const REST_MS = 15_000

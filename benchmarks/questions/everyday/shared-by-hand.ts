@@ -1,5 +1,5 @@
 /** What an application of another product writes in place of `sharedValue`. */
-import type { Shared } from './product.js'
+import type { Shared } from './product.ts'
 
 /** Reads the count, adds `by` in the instance, and writes it back. */
 type Update = (by: number) => Promise<unknown>

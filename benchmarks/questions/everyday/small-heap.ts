@@ -1,11 +1,11 @@
 /** Question: what do V8's flags for a small heap save and cost? Each round has new processes, and the load of `rss`. */
-import { type ContestOptions, inTurns } from '../../contest.js'
-import { vivariumProgram } from '../../ensembles/vivarium.js'
-import { bareMiB, cpuMs, type Memory, peaksDuring } from '../../machine.js'
-import { removeFolder, temporaryFolder } from '../../processes.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import { loadOf, steadyLoad } from './resident.js'
-import { Service } from './service.js'
+import { type ContestOptions, inTurns } from '../../contest.ts'
+import { vivariumProgram } from '../../ensembles/vivarium.ts'
+import { bareMiB, cpuMs, type Memory, peaksDuring } from '../../machine.ts'
+import { removeFolder, temporaryFolder } from '../../processes.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import { loadOf, steadyLoad } from './resident.ts'
+import { Service } from './service.ts'
 
 const TABLE = 'small-heap'
 const FLAGS = { flags: ['--max-semi-space-size=8', '--max-old-space-size=256'], 'no-flags': [] } as const

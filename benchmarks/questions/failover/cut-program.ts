@@ -2,14 +2,14 @@
  * The trials with a leader that is cut off. Started by failover.ts, inside namespaces that end with this process.
  * Each server has a network namespace of its own on one bridge. The cut takes the leader's interface off the bridge.
  */
-import { isolate, joinMembersNetwork, namespaces, prepareInside } from '../../../test/faults/network/namespaces.js'
-import { Contest, type ContestOptions } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { Elections } from '../../elections.js'
-import { THREE_VOTERS } from '../../ensembles/ensemble.js'
-import { monotonicMs } from '../../machine.js'
-import type { Fault } from './faults.js'
-import { runTrials, type Trials } from './trials.js'
+import { isolate, joinMembersNetwork, namespaces, prepareInside } from '../../../test/faults/network/namespaces.ts'
+import { Contest, type ContestOptions } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { Elections } from '../../elections.ts'
+import { THREE_VOTERS } from '../../ensembles/ensemble.ts'
+import { monotonicMs } from '../../machine.ts'
+import type { Fault } from './faults.ts'
+import { runTrials, type Trials } from './trials.ts'
 
 export interface CutJob extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp'> {
   readonly what: string

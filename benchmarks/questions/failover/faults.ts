@@ -1,9 +1,9 @@
 /** The ways in which a leader fails. The cut needs namespaces, and is in cut-program.ts. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { Contestant } from '../../contestants.js'
-import { type Ensemble, eventually } from '../../ensembles/ensemble.js'
-import { isStopped, monotonicMs } from '../../machine.js'
+import type { Contestant } from '../../contestants.ts'
+import { type Ensemble, eventually } from '../../ensembles/ensemble.ts'
+import { isStopped, monotonicMs } from '../../machine.ts'
 
 /** Resolves when the server can take part in no further write. */
 export type Fault = (ensemble: Ensemble, server: number, who: Contestant) => Promise<Failure>

@@ -1,9 +1,9 @@
 /** The figures of the trials of one fault. */
-import type { Contestant } from '../../contestants.js'
-import type { Figure } from '../../question.js'
-import { median } from '../../statistics.js'
-import type { Losses } from './holder.js'
-import type { Trial } from './trials.js'
+import type { Contestant } from '../../contestants.ts'
+import type { Figure } from '../../question.ts'
+import { median } from '../../statistics.ts'
+import type { Losses } from './holder.ts'
+import type { Trial } from './trials.ts'
 
 /**
  * The time to the next write, its worst trial, and the share of leases that were lost in either way.

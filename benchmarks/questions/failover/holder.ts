@@ -5,7 +5,7 @@
  *   whether the servers have expired the lease.
  */
 import { setTimeout } from 'node:timers/promises'
-import { monotonicMs } from '../../machine.js'
+import { monotonicMs } from '../../machine.ts'
 
 /** The default session timeout of vivarium. */
 export const LEASE_TIMEOUT_MS = 10_000

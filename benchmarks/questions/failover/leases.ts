@@ -1,11 +1,11 @@
 /** A lease in the terms of each product: a session with an ephemeral znode, or a lease of etcd with a key. */
 
-import type { Contestant } from '../../contestants.js'
-import { ask } from '../../ensembles/etcd.js'
-import { create, Flag, sync } from '../../load/requests.js'
-import { Session, SessionExpired } from '../../load/session.js'
-import { monotonicMs } from '../../machine.js'
-import { LEASE_TIMEOUT_MS, type Lease } from './holder.js'
+import type { Contestant } from '../../contestants.ts'
+import { ask } from '../../ensembles/etcd.ts'
+import { create, Flag, sync } from '../../load/requests.ts'
+import { Session, SessionExpired } from '../../load/session.ts'
+import { monotonicMs } from '../../machine.ts'
+import { LEASE_TIMEOUT_MS, type Lease } from './holder.ts'
 
 /** The holder stays with this server. */
 export function openLease(who: Contestant, host: string): Promise<Lease> {

@@ -3,13 +3,13 @@
  * The server is then killed and started again, so every trial begins with a whole ensemble and new connections.
  */
 import { setTimeout } from 'node:timers/promises'
-import type { Contest } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import type { Ensemble } from '../../ensembles/ensemble.js'
-import { nextWrite } from '../ensemble/next-write.js'
-import type { Fault } from './faults.js'
-import { hold, type Losses } from './holder.js'
-import { openLease } from './leases.js'
+import type { Contest } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import type { Ensemble } from '../../ensembles/ensemble.ts'
+import { nextWrite } from '../ensemble/next-write.ts'
+import type { Fault } from './faults.ts'
+import { hold, type Losses } from './holder.ts'
+import { openLease } from './leases.ts'
 
 /** Of vivarium and ZooKeeper. It is a multiple of etcd's 100 ms, so the moment is uniform in that interval too. */
 const HEARTBEAT_MS = 1000

@@ -1,8 +1,8 @@
 /** Measures one fleet, and prints its costs as JSON. The arguments are `tcp` or `virtual`, and its size. */
-import { endAllAtExit } from '../../processes.js'
-import { type FleetOptions, measureFleet } from './rollouts.js'
-import { TcpFleet } from './tcp-fleet.js'
-import { VirtualFleet } from './virtual-fleet.js'
+import { endAllAtExit } from '../../processes.ts'
+import { type FleetOptions, measureFleet } from './rollouts.ts'
+import { TcpFleet } from './tcp-fleet.ts'
+import { VirtualFleet } from './virtual-fleet.ts'
 
 const WARM_UP_SIZE = 10
 

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { extname } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { OWN_GROUP, owned } from '../../processes.js'
-import type { Figure, Question } from '../../question.js'
-import type { FleetCosts } from './rollouts.js'
+import { OWN_GROUP, owned } from '../../processes.ts'
+import type { Figure, Question } from '../../question.ts'
+import type { FleetCosts } from './rollouts.ts'
 
 const extension = extname(import.meta.url)
 const SIZES = [10, 30, 100]

@@ -1,11 +1,11 @@
 /** A fleet in this process, on real time: TCP on loopback with a secret, and LevelDB. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePorts } from '../../../lib/cli/bench/free-ports.js'
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { temporaryFolder } from '../../processes.js'
-import type { Fleet, FleetOptions } from './rollouts.js'
+import { freePorts } from '../../../lib/cli/bench/free-ports.ts'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { temporaryFolder } from '../../processes.ts'
+import type { Fleet, FleetOptions } from './rollouts.ts'
 
 const SECRET = 'the secret of a benchmark on loopback'
 const SERVING_MS_MAX = 600_000

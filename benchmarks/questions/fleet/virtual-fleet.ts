@@ -1,10 +1,10 @@
 /** A fleet on virtual time, with a simulated network and disks. Its dials do not depend on the machine or its load. */
-import type { PeerId } from '../../../lib/model/ids.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import type { Fleet, FleetOptions } from './rollouts.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import type { Fleet, FleetOptions } from './rollouts.ts'
 
 const LIMIT_MS = 600_000
 

@@ -1,11 +1,11 @@
 /** Measures a load of three application processes: on the peers inside them, and on one server of Redis. */
-import type { Contest } from '../../contest.js'
-import type { Contestant } from '../../contestants.js'
-import { type Redis, startRedis, whyNoRedis } from '../../ensembles/redis.js'
-import type { FleetLoad } from '../../load/embedded/topics-and-limits.js'
-import { monotonicMs } from '../../machine.js'
-import type { Figure } from '../../question.js'
-import { mergeDistributions, QUANTILES } from '../../statistics.js'
+import type { Contest } from '../../contest.ts'
+import type { Contestant } from '../../contestants.ts'
+import { type Redis, startRedis, whyNoRedis } from '../../ensembles/redis.ts'
+import type { FleetLoad } from '../../load/embedded/topics-and-limits.ts'
+import { monotonicMs } from '../../machine.ts'
+import type { Figure } from '../../question.ts'
+import { mergeDistributions, QUANTILES } from '../../statistics.ts'
 
 export interface Round {
   readonly perSecond: number

@@ -2,13 +2,13 @@
  * Question: how fast are messages, counts and Socket.IO between three processes, where nothing goes to a disk?
  * The log is idle meanwhile, so the question needs no warm ensemble.
  */
-import { Contest } from '../../contest.js'
-import { whyNoRedis } from '../../ensembles/redis.js'
-import type { Broadcasts } from '../../load/embedded/broadcasts.js'
-import type { FreshQuestion } from '../../question.js'
-import { mergeDistributions } from '../../statistics.js'
-import { besideRedis, type Row } from './beside-redis.js'
-import { decisionsOn } from './rate-limiter.js'
+import { Contest } from '../../contest.ts'
+import { whyNoRedis } from '../../ensembles/redis.ts'
+import type { Broadcasts } from '../../load/embedded/broadcasts.ts'
+import type { FreshQuestion } from '../../question.ts'
+import { mergeDistributions } from '../../statistics.ts'
+import { besideRedis, type Row } from './beside-redis.ts'
+import { decisionsOn } from './rate-limiter.ts'
 
 export const bus: FreshQuestion = {
   name: 'bus',

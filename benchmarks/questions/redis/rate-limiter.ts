@@ -1,10 +1,10 @@
 /** Question: how many decisions a second does a rate limit of three processes make, and how long does one take? */
-import type { Contest } from '../../contest.js'
-import { whyNoRedis } from '../../ensembles/redis.js'
-import type { Decisions } from '../../load/embedded/topics-and-limits.js'
-import type { Question } from '../../question.js'
-import { mergeDistributions } from '../../statistics.js'
-import { besideRedis, type Row } from './beside-redis.js'
+import type { Contest } from '../../contest.ts'
+import { whyNoRedis } from '../../ensembles/redis.ts'
+import type { Decisions } from '../../load/embedded/topics-and-limits.ts'
+import type { Question } from '../../question.ts'
+import { mergeDistributions } from '../../statistics.ts'
+import { besideRedis, type Row } from './beside-redis.ts'
 
 /** A limit that no load reaches. */
 const HIGH = 1e12

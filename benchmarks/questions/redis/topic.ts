@@ -2,10 +2,10 @@
  * Question: how many messages a second reach the subscribers in three processes, and how soon?
  * The rate is that of the slowest subscriber. The latency runs from the call of `publish` to a subscriber.
  */
-import { whyNoRedis } from '../../ensembles/redis.js'
-import type { Question } from '../../question.js'
-import { mergeDistributions } from '../../statistics.js'
-import { besideRedis, type Row } from './beside-redis.js'
+import { whyNoRedis } from '../../ensembles/redis.ts'
+import type { Question } from '../../question.ts'
+import { mergeDistributions } from '../../statistics.ts'
+import { besideRedis, type Row } from './beside-redis.ts'
 
 export const topic: Question = {
   name: 'topic',

@@ -7,10 +7,10 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { chmod } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { namespacesMissing, unshare } from '../../../test/faults/network/namespaces.js'
-import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../../processes.js'
-import type { Figure, FreshQuestion } from '../../question.js'
-import type { RoundTripJob, RoundTripMessage } from './round-trip-program.js'
+import { namespacesMissing, unshare } from '../../../test/faults/network/namespaces.ts'
+import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../../processes.ts'
+import type { Figure, FreshQuestion } from '../../question.ts'
+import type { RoundTripJob, RoundTripMessage } from './round-trip-program.ts'
 
 const PROGRAM = fileURLToPath(new URL('./round-trip-program.js', import.meta.url))
 

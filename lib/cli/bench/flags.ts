@@ -1,7 +1,7 @@
 /** The flags of `vivarium bench`. plan.ts checks their values. */
-import type { Call } from '../command.js'
-import { forceFlag } from '../output-file.js'
-import { serverFlags } from '../server-flags.js'
+import type { Call } from '../command.ts'
+import { forceFlag } from '../output-file.ts'
+import { serverFlags } from '../server-flags.ts'
 
 export const benchFlags = {
   store: { help: 'starts the members by start() with a temporary store, as the manual deploys them' },

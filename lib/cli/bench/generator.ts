@@ -1,9 +1,9 @@
 /** Runs a load in one member, and sends the times of its calls to the command. */
-import { hasCode } from '../../model/errors.js'
-import type { Load } from './loads.js'
-import { closedLoop, monotonicMs, openLoop, type StartCall } from './loops.js'
-import { failure } from './modules.js'
-import type { Calls, FromProcess, Run, RunEnd } from './protocol.js'
+import { hasCode } from '../../model/errors.ts'
+import type { Load } from './loads.ts'
+import { closedLoop, monotonicMs, openLoop, type StartCall } from './loops.ts'
+import { failure } from './modules.ts'
+import type { Calls, FromProcess, Run, RunEnd } from './protocol.ts'
 
 const SEND_EVERY_MS = 100
 /** Late calls of an open loop may still start for this long after the end. So a stall at the end counts too. */

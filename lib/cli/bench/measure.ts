@@ -3,15 +3,15 @@
  * teardown. After a signal or a failure, it reports the calls so far, and runs the teardown too.
  */
 import { availableParallelism, cpus } from 'node:os'
-import { systemClock } from '../../platform/clock.js'
-import { pause } from '../../platform/waits.js'
-import type { Gap } from './gaps.js'
-import { QUANTILES } from './latencies.js'
-import { monotonicMs } from './loops.js'
-import type { Plan, Settings } from './plan.js'
-import { BenchFailed, type RunEnd } from './protocol.js'
-import { type Figures, type Interval, Tally } from './tally.js'
-import type { Target } from './targets.js'
+import { systemClock } from '../../platform/clock.ts'
+import { pause } from '../../platform/waits.ts'
+import type { Gap } from './gaps.ts'
+import { QUANTILES } from './latencies.ts'
+import { monotonicMs } from './loops.ts'
+import type { Plan, Settings } from './plan.ts'
+import { BenchFailed, type RunEnd } from './protocol.ts'
+import { type Figures, type Interval, Tally } from './tally.ts'
+import type { Target } from './targets.ts'
 
 export interface MemberFigures extends Figures {
   readonly name: string

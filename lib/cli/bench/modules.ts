@@ -4,8 +4,8 @@ import { createRequire } from 'node:module'
 import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
-import { ZooKeeperError } from '../../model/errors.js'
-import { BenchFailed } from './protocol.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { BenchFailed } from './protocol.ts'
 
 type Exported = (...given: unknown[]) => unknown
 

@@ -2,9 +2,9 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
-import { refuse } from '../command.js'
-import { connectionFlags } from '../server-flags.js'
-import type { BenchCall } from './flags.js'
+import { refuse } from '../command.ts'
+import { connectionFlags } from '../server-flags.ts'
+import type { BenchCall } from './flags.ts'
 
 const DEFAULT_LOADS = ['read', 'write', 'lock', 'subscribers'] as const
 export const BUILT_IN_LOADS = [...DEFAULT_LOADS, 'update'] as const

@@ -4,10 +4,10 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { resolveInstalled, runsFromSource } from '../../platform/installed-package.js'
-import { onAbort } from '../../platform/waits.js'
-import { monotonicMs } from './loops.js'
-import { BenchFailed, type Calls, type FromProcess, type Steps, type ToProcess } from './protocol.js'
+import { resolveInstalled, runsFromSource } from '../../platform/installed-package.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { monotonicMs } from './loops.ts'
+import { BenchFailed, type Calls, type FromProcess, type Steps, type ToProcess } from './protocol.ts'
 
 /** A step fails if its process is silent for `ms`. */
 export interface Limit {

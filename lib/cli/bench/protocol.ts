@@ -1,6 +1,6 @@
 /** The messages between `vivarium bench` and its processes. Members are numbered from 1. */
-import type { Connection } from '../command.js'
-import type { Settings } from './plan.js'
+import type { Connection } from '../command.ts'
+import type { Settings } from './plan.ts'
 
 /** Ends the run with exit code 1. */
 export class BenchFailed extends Error {}

@@ -1,7 +1,7 @@
 /** Collects the calls of one measurement from all members. */
-import { type Gap, Gaps } from './gaps.js'
-import { Latencies } from './latencies.js'
-import type { Calls } from './protocol.js'
+import { type Gap, Gaps } from './gaps.ts'
+import { Latencies } from './latencies.ts'
+import type { Calls } from './protocol.ts'
 
 /** Times are NaN without calls, which JSON writes as null. */
 export interface Figures {

@@ -1,12 +1,12 @@
 /** The transport of a member of `vivarium bench`: a built-in one or the user's, with the delay of `--round-trip`. */
 import { basename, join } from 'node:path'
-import { ipc } from '../../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import type { Connection, Transport } from '../../platform/transport/transport.js'
-import { monotonicMs } from './loops.js'
-import { failure, importModule } from './modules.js'
-import { BenchFailed, type PeerConfig } from './protocol.js'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import type { Connection, Transport } from '../../platform/transport/transport.ts'
+import { monotonicMs } from './loops.ts'
+import { failure, importModule } from './modules.ts'
+import { BenchFailed, type PeerConfig } from './protocol.ts'
 
 const network = memoryNetwork()
 

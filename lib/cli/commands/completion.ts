@@ -3,14 +3,14 @@
  * - A script has no list of commands. It sends the line up to the cursor through a pipe, so `ps` shows no secrets.
  * - The reply is a line `files` or `words`, then one candidate per line. No script evaluates a candidate.
  */
-import type { Client } from '../../client/client.js'
-import { connect } from '../../zookeeper/client/connect.js'
-import { type Call, command, commandsOf } from '../command.js'
-import { readInput } from '../input.js'
-import { commandsNamed, flagValues, split } from '../parse.js'
-import { chooseConnection, connectionFlags, DEFAULT_SERVER, variableOf } from '../server-flags.js'
-import { COMPLETION_TIMEOUT_MS, candidatesFor } from '../shell/completions.js'
-import { scan, typedAs } from '../shell/words.js'
+import type { Client } from '../../client/client.ts'
+import { connect } from '../../zookeeper/client/connect.ts'
+import { type Call, command, commandsOf } from '../command.ts'
+import { readInput } from '../input.ts'
+import { commandsNamed, flagValues, split } from '../parse.ts'
+import { chooseConnection, connectionFlags, DEFAULT_SERVER, variableOf } from '../server-flags.ts'
+import { COMPLETION_TIMEOUT_MS, candidatesFor } from '../shell/completions.ts'
+import { scan, typedAs } from '../shell/words.ts'
 
 const bash = `_vivarium() {
   local kind ending

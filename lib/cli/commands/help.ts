@@ -1,7 +1,7 @@
 /** `vivarium help`. */
-import { command, commandsOf } from '../command.js'
-import { helpOf, listOf, overview } from '../help.js'
-import { refuseName } from '../run.js'
+import { command, commandsOf } from '../command.ts'
+import { helpOf, listOf, overview } from '../help.ts'
+import { refuseName } from '../run.ts'
 
 export const help = command({
   name: 'help',

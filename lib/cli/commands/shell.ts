@@ -1,6 +1,6 @@
 /** `vivarium shell`. */
-import { command } from '../command.js'
-import { serverFlags } from '../server-flags.js'
+import { command } from '../command.ts'
+import { serverFlags } from '../server-flags.ts'
 
 export const shell = command({
   name: 'shell',
@@ -17,7 +17,7 @@ From a file or a pipe it ends at the first command that fails, with the exit cod
   outsideShell: true,
   examples: ['vivarium shell --server zk1:2181', 'vivarium shell < setup.txt'],
   async run(call) {
-    const { Shell } = await import('../shell/shell.js')
+    const { Shell } = await import('../shell/shell.ts')
     return new Shell(call, await call.connect({ onExpiry: 'renew' })).run()
   },
 })

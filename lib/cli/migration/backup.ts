@@ -1,21 +1,21 @@
 /** The implementation of `vivarium backup` and `verify`. The key comes from a flag or the environment. */
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
-import type { BackupSummary } from '../../host/backup/backup-check.js'
-import { beginsAsBackup, secretOf } from '../../host/backup/backup-header.js'
-import { readBackup } from '../../host/backup/read-backup.js'
-import { takeBackup } from '../../host/backup/take-backup.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { formatId } from '../../model/ids.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { Variables } from '../../start/variables.js'
-import { type Call, refuse } from '../command.js'
-import { isTerminal, readInput, unreadable } from '../input.js'
-import type { Output } from '../output.js'
-import { refuseOtherFile } from '../output-file.js'
-import { connectionFlags, storeIn } from '../server-flags.js'
-import { saveFile } from './export-output.js'
-import { type backupFlags, type keyFlag, refuseFlags, storedFlags } from './import-flags.js'
+import type { BackupSummary } from '../../host/backup/backup-check.ts'
+import { beginsAsBackup, secretOf } from '../../host/backup/backup-header.ts'
+import { readBackup } from '../../host/backup/read-backup.ts'
+import { takeBackup } from '../../host/backup/take-backup.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { formatId } from '../../model/ids.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { Variables } from '../../start/variables.ts'
+import { type Call, refuse } from '../command.ts'
+import { isTerminal, readInput, unreadable } from '../input.ts'
+import type { Output } from '../output.ts'
+import { refuseOtherFile } from '../output-file.ts'
+import { connectionFlags, storeIn } from '../server-flags.ts'
+import { saveFile } from './export-output.ts'
+import { type backupFlags, type keyFlag, refuseFlags, storedFlags } from './import-flags.ts'
 
 type BackupCall = Call<typeof keyFlag>
 
@@ -34,7 +34,7 @@ export async function backup(call: Call<typeof backupFlags>): Promise<void> {
   const source =
     store === undefined
       ? takeBackup(await call.connect(), secret, signal)
-      : (await import('./stored-backup.js')).storedBackup(call, store, secret)
+      : (await import('./stored-backup.ts')).storedBackup(call, store, secret)
   let summary!: BackupSummary
   async function* bytes(): AsyncGenerator<Uint8Array> {
     summary = yield* source

@@ -1,10 +1,10 @@
 /** A copy takes no key of a bus along. A client of the target could use it to take part in the bus of the source. */
 import { randomBytes } from 'node:crypto'
-import { parseAs } from '../../model/members/member-list.js'
-import { BUS_KEY, BUS_KEY_ACCESS, BUS_KEY_BYTES, isKeyAccess } from '../../model/messages/fleet-secrets.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
+import { parseAs } from '../../model/members/member-list.ts'
+import { BUS_KEY, BUS_KEY_ACCESS, BUS_KEY_BYTES, isKeyAccess } from '../../model/messages/fleet-secrets.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { noteOn, type TreeCopy, type Znodes } from './tree-copy.ts'
 
 /** @param present the znodes of the target. A key that it has stays, so a repeated import changes nothing. */
 export function withOwnBusKeys(copy: TreeCopy, present: Znodes = new Map()): TreeCopy {

@@ -2,14 +2,14 @@
  * Compares a copy with a running ensemble, and plans the writes that import it. Planning writes nothing.
  * A znode that already matches needs no write, so an interrupted import can be run again.
  */
-import type { Client } from '../../client/client.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isWithin, parentOf } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import { withOwnBusKeys } from './bus-keys.js'
-import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
-import { readTtls, withoutExpired } from './expired-entries.js'
+import type { Client } from '../../client/client.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isWithin, parentOf } from '../../model/tree/path.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import { withOwnBusKeys } from './bus-keys.ts'
+import { type ReadingOptions, readSubtree } from './ensemble-reader.ts'
+import { readTtls, withoutExpired } from './expired-entries.ts'
 import {
   ancestorsOf,
   EMPTY_ZNODE,
@@ -21,7 +21,7 @@ import {
   type TreeCopy,
   withoutSystemZnodes,
   type Znodes,
-} from './tree-copy.js'
+} from './tree-copy.ts'
 
 interface PlanOptions extends ReadingOptions {
   /** Deletes the znodes below the root that the copy does not have. Ephemerals and `/zookeeper` stay. */

@@ -7,19 +7,19 @@
  * - The import is not atomic. After a failure, a new plan has the remaining writes.
  */
 
-import { type CreateStepOptions, op } from '../../client/calls/transaction.js'
-import { isTransient } from '../../client/channel/retry.js'
-import type { Client } from '../../client/client.js'
-import { except } from '../../client/session/reply-error.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.js'
-import { isWithin, joinPath } from '../../model/tree/path.js'
-import { CONTAINER_SENTINEL, isSentinel, ttlOf, type Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.js'
-import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
-import { pipelined } from './pipelined.js'
-import { hasSystemZnodes, listed, sameData, showsAcl } from './tree-copy.js'
+import { type CreateStepOptions, op } from '../../client/calls/transaction.ts'
+import { isTransient } from '../../client/channel/retry.ts'
+import type { Client } from '../../client/client.ts'
+import { except } from '../../client/session/reply-error.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.ts'
+import { isWithin, joinPath } from '../../model/tree/path.ts'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf, type Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.ts'
+import { type ReadingOptions, readSubtree } from './ensemble-reader.ts'
+import { pipelined } from './pipelined.ts'
+import { hasSystemZnodes, listed, sameData, showsAcl } from './tree-copy.ts'
 
 /** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'

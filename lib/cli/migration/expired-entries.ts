@@ -1,14 +1,14 @@
 /** An import into a running ensemble gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
-import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { except } from '../../client/session/reply-error.js'
-import { isEntry, recordedTtl, TTL_PATHS, ttlPath, ttlPathFor } from '../../client/shared/recorded-ttl.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isWithin, nameOf, parentOf } from '../../model/tree/path.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { zxidToBigint } from '../../model/zxid.js'
-import { pipelined } from './pipelined.js'
-import { noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
+import type { Client } from '../../client/client.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { except } from '../../client/session/reply-error.ts'
+import { isEntry, recordedTtl, TTL_PATHS, ttlPath, ttlPathFor } from '../../client/shared/recorded-ttl.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isWithin, nameOf, parentOf } from '../../model/tree/path.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
+import { pipelined } from './pipelined.ts'
+import { noteOn, type TreeCopy, type Znodes } from './tree-copy.ts'
 
 /** The znodes that have had children, with their czxids. */
 function parentsIn(znodes: Znodes): (readonly [string, bigint])[] {

@@ -5,16 +5,16 @@
  * - A znode's line needs only `path`, so scripts can easily write lines. docs/zookeeper/migrating.md has examples.
  */
 import { isUtf8 } from 'node:buffer'
-import { AclTable } from '../../core/tree/tree-contents.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { type Acl, type AclEntry, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { parentOf, validatePath } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.js'
-import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { EncodingError, textOf } from '../../platform/text-file.js'
-import { sameAcl, type TreeCopy } from './tree-copy.js'
+import { AclTable } from '../../core/tree/tree-contents.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { type Acl, type AclEntry, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import { parentOf, validatePath } from '../../model/tree/path.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.ts'
+import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { EncodingError, textOf } from '../../platform/text-file.ts'
+import { sameAcl, type TreeCopy } from './tree-copy.ts'
 
 const FORMAT = 'vivarium-export'
 const VERSION = 1

@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { type FileHandle, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { ZooKeeperError } from '../../model/errors.js'
-import { renameEntry, syncDirectory, syncFile, withFile } from '../../storage/level/directory/durable-file.js'
-import type { Output } from '../output.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { renameEntry, syncDirectory, syncFile, withFile } from '../../storage/level/directory/durable-file.ts'
+import type { Output } from '../output.ts'
 
 const BLOCK_LENGTH = 64 * 1024
 

@@ -1,13 +1,13 @@
 /** Writes the copy of `vivarium import` to its target. A dry run performs every check that needs no write. */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { formatZxid } from '../../model/zxid.js'
-import { type EnsemblePlan, planImport } from './ensemble-plan.js'
-import { Conflict, performPlan, preflightCheck } from './ensemble-writer.js'
-import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
-import type { Source } from './import-source.js'
-import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
-import { listed, type TreeCopy } from './tree-copy.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { formatZxid } from '../../model/zxid.ts'
+import { type EnsemblePlan, planImport } from './ensemble-plan.ts'
+import { Conflict, performPlan, preflightCheck } from './ensemble-writer.ts'
+import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.ts'
+import type { Source } from './import-source.ts'
+import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.ts'
+import { listed, type TreeCopy } from './tree-copy.ts'
 
 const DIFFERS = 1
 const SOURCE_CHANGED = 'the source has changed since it was read. Stop its clients, and import again'

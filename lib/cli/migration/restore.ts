@@ -6,21 +6,21 @@
  * - Its zxid is above all that the old ensemble issued after the backup, so fencing tokens stay monotonic.
  */
 
-import { CONFIG_PATH } from '../../core/tree/digest.js'
-import type { BackupSummary } from '../../host/backup/backup-check.js'
-import { withoutEphemerals } from '../../host/backup/restored-tree.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { EPOCHS_END, epochPassing, successorEpoch } from '../../model/fence.js'
-import { MEMBERS_PATH } from '../../model/members/member-list.js'
-import { parentOf } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import { CONTAINER_SENTINEL, type Znode } from '../../model/tree/znode.js'
-import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
-import { type Call, refuse } from '../command.js'
-import { describe, readNamedBackup } from './backup.js'
-import type { keyFlag, restoreFlags } from './import-flags.js'
-import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
-import type { TreeCopy, Znodes } from './tree-copy.js'
+import { CONFIG_PATH } from '../../core/tree/digest.ts'
+import type { BackupSummary } from '../../host/backup/backup-check.ts'
+import { withoutEphemerals } from '../../host/backup/restored-tree.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { EPOCHS_END, epochPassing, successorEpoch } from '../../model/fence.ts'
+import { MEMBERS_PATH } from '../../model/members/member-list.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import { CONTAINER_SENTINEL, type Znode } from '../../model/tree/znode.ts'
+import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { type Call, refuse } from '../command.ts'
+import { describe, readNamedBackup } from './backup.ts'
+import type { keyFlag, restoreFlags } from './import-flags.ts'
+import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.ts'
+import type { TreeCopy, Znodes } from './tree-copy.ts'
 
 export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
   const { flags, out, signal } = call

@@ -1,17 +1,17 @@
 /** `vivarium backup --salvage` finds a backup without the index. A `Store` cannot list, so the operator does. */
 
-import { mergeLayers } from '../../fleet/store/uploads/backup-layers.js'
-import { beginsAsBackup } from '../../host/backup/backup-header.js'
-import { readBackup } from '../../host/backup/read-backup.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { compareZxid, formatZxid, isAfter, later, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import { partName } from '../../store/backup-index.js'
-import { beforeAppendix, concatenated, fromParts } from '../../store/backup-parts.js'
-import type { EncryptedStore } from '../../store/encrypted-store.js'
-import { type FoundFrames, findFrames, withoutGap } from '../../store/journal/frames.js'
-import { layerOfFrame } from '../../store/journal/stored-journal.js'
-import type { Call } from '../command.js'
-import { readLines } from '../input.js'
+import { mergeLayers } from '../../fleet/store/uploads/backup-layers.ts'
+import { beginsAsBackup } from '../../host/backup/backup-header.ts'
+import { readBackup } from '../../host/backup/read-backup.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { compareZxid, formatZxid, isAfter, later, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { partName } from '../../store/backup-index.ts'
+import { beforeAppendix, concatenated, fromParts } from '../../store/backup-parts.ts'
+import type { EncryptedStore } from '../../store/encrypted-store.ts'
+import { type FoundFrames, findFrames, withoutGap } from '../../store/journal/frames.ts'
+import { layerOfFrame } from '../../store/journal/stored-journal.ts'
+import type { Call } from '../command.ts'
+import { readLines } from '../input.ts'
 
 type Layers = AsyncIterable<Uint8Array>[]
 

@@ -3,14 +3,14 @@
  * - A znode comes after its parent.
  * - It has no ephemeral znodes, since sessions are not migrated, and no member list.
  */
-import { systemZnode } from '../../core/tree/stored-znode.js'
-import { isQuotaUsage } from '../../host/backup/restored-tree.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { isWithin, joinPath, parentOf } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { systemZnode } from '../../core/tree/stored-znode.ts'
+import { isQuotaUsage } from '../../host/backup/restored-tree.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import { isWithin, joinPath, parentOf } from '../../model/tree/path.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 
 export type Znodes = ReadonlyMap<string, Znode>
 

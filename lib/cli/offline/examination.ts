@@ -1,17 +1,17 @@
 /** Examines a stopped peer's data directory without changing it. fsck and recover both work from the result. */
 
 import { join, relative } from 'node:path'
-import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { openOriginalOf } from '../../storage/level/directory/directory-owner.js'
-import { decodeIdentity } from '../../storage/level/directory/identity.js'
-import { RECOVERING } from '../../storage/level/directory/own-directory.js'
-import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table-check.js'
-import { decodeWatermark } from '../../storage/level/log/durable-watermark.js'
-import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
-import type { StorageIdentity } from '../../storage/storage.js'
-import { refuse } from '../command.js'
-import { type ExaminedLog, type ExaminedTree, Examiner, type Unreadable } from './examiner.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import { openOriginalOf } from '../../storage/level/directory/directory-owner.ts'
+import { decodeIdentity } from '../../storage/level/directory/identity.ts'
+import { RECOVERING } from '../../storage/level/directory/own-directory.ts'
+import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table-check.ts'
+import { decodeWatermark } from '../../storage/level/log/durable-watermark.ts'
+import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.ts'
+import type { StorageIdentity } from '../../storage/storage.ts'
+import { refuse } from '../command.ts'
+import { type ExaminedLog, type ExaminedTree, Examiner, type Unreadable } from './examiner.ts'
 
 export type FileFault = { readonly fault: string; readonly tooNew?: true }
 export type Watermark = NonNullable<ReturnType<typeof decodeWatermark>>

@@ -7,14 +7,14 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import type { Proposal, StepTxn, Txn } from '../../model/messages/txn.js'
-import { CONTAINER_SENTINEL, isSentinel, type Owner, ttlOf } from '../../model/tree/znode.js'
-import { formatZxid, zxid } from '../../model/zxid.js'
-import { decodeIdentity } from '../../storage/level/directory/identity.js'
-import { locateData } from '../../storage/level/directory/own-directory.js'
-import { LevelStorage } from '../../storage/level/level-storage.js'
-import { refuse } from '../command.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
+import type { Proposal, StepTxn, Txn } from '../../model/messages/txn.ts'
+import { CONTAINER_SENTINEL, isSentinel, type Owner, ttlOf } from '../../model/tree/znode.ts'
+import { formatZxid, zxid } from '../../model/zxid.ts'
+import { decodeIdentity } from '../../storage/level/directory/identity.ts'
+import { locateData } from '../../storage/level/directory/own-directory.ts'
+import { LevelStorage } from '../../storage/level/level-storage.ts'
+import { refuse } from '../command.ts'
 
 /**
  * @example for await (const line of inspect('./data/1', { log: true })) console.log(line)

@@ -7,28 +7,28 @@
  */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { ZooKeeperError } from '../../model/errors.js'
-import { successorEpoch } from '../../model/fence.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import { RELEASE } from '../../model/release.js'
-import { formatZxid, sameZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
-import { decodeIdentity } from '../../storage/level/directory/identity.js'
-import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.js'
-import { LevelStorage } from '../../storage/level/level-storage.js'
-import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { successorEpoch } from '../../model/fence.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import { RELEASE } from '../../model/release.ts'
+import { formatZxid, sameZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { decodeIdentity } from '../../storage/level/directory/identity.ts'
+import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.ts'
+import { LevelStorage } from '../../storage/level/level-storage.ts'
+import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.ts'
 import {
   BACKUP_PREFIX,
   RECORDS,
   Replacement,
   type ReplacementPlan,
   unusedBackupName,
-} from '../../storage/level/offline/replacement.js'
-import type { StorageIdentity } from '../../storage/storage.js'
-import { refuse } from '../command.js'
-import { type DataSet, type Examination, examine } from './examination.js'
-import type { Examiner } from './examiner.js'
-import { report, takeOffline } from './fsck.js'
-import { build, finish } from './rebuild-directory.js'
+} from '../../storage/level/offline/replacement.ts'
+import type { StorageIdentity } from '../../storage/storage.ts'
+import { refuse } from '../command.ts'
+import { type DataSet, type Examination, examine } from './examination.ts'
+import type { Examiner } from './examiner.ts'
+import { report, takeOffline } from './fsck.ts'
+import { build, finish } from './rebuild-directory.ts'
 
 interface RecoverOptions {
   /** As fsck prints it, after "last intact". @example '0x20000000c' */

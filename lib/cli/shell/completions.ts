@@ -1,6 +1,6 @@
 /** Tab completion of commands, flags, flag values and znode paths. */
-import type { Command, WordKind } from '../command.js'
-import { commandsNamed, flagsOf, formsFor, operandAt, split } from '../parse.js'
+import type { Command, WordKind } from '../command.ts'
+import { commandsNamed, flagsOf, formsFor, operandAt, split } from '../parse.ts'
 
 /** Short, because the user is waiting. */
 export const COMPLETION_TIMEOUT_MS = 2000

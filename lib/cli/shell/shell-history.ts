@@ -6,7 +6,7 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { linesOf } from '../input.js'
+import { linesOf } from '../input.ts'
 
 export const HISTORY_LINES = 1000
 const PRIVATE = /^\s|^$|addauth|\bdigest\b|\bauth:[^:]|--(?:auth|sasl|tls-passphrase)\b/i

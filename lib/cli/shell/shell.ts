@@ -4,9 +4,9 @@ import { posix } from 'node:path'
 import { type CompleterResult, createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { skip } from 'rxjs'
-import type { Client } from '../../client/client.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { textChunks } from '../../platform/text-file.js'
+import type { Client } from '../../client/client.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { textChunks } from '../../platform/text-file.ts'
 import {
   type Call,
   type Command,
@@ -16,18 +16,18 @@ import {
   OPTIONAL_PATH,
   PATH,
   refuse,
-} from '../command.js'
-import { help } from '../commands/help.js'
-import { statOf } from '../commands/znodes/read.js'
-import { exitCodeOf } from '../exit-codes.js'
-import { isTerminal, undecodable } from '../input.js'
-import { visible } from '../output.js'
-import { report, run } from '../run.js'
-import { connectionFlags, jsonFlag, type serverFlags } from '../server-flags.js'
-import { Stop } from '../stop-signal.js'
-import { COMPLETION_TIMEOUT_MS, candidatesFor } from './completions.js'
-import { HISTORY_LINES, ShellHistory } from './shell-history.js'
-import { scan, typedAs, wordsOf } from './words.js'
+} from '../command.ts'
+import { help } from '../commands/help.ts'
+import { statOf } from '../commands/znodes/read.ts'
+import { exitCodeOf } from '../exit-codes.ts'
+import { isTerminal, undecodable } from '../input.ts'
+import { visible } from '../output.ts'
+import { report, run } from '../run.ts'
+import { connectionFlags, jsonFlag, type serverFlags } from '../server-flags.ts'
+import { Stop } from '../stop-signal.ts'
+import { COMPLETION_TIMEOUT_MS, candidatesFor } from './completions.ts'
+import { HISTORY_LINES, ShellHistory } from './shell-history.ts'
+import { scan, typedAs, wordsOf } from './words.ts'
 
 type ShellCall = Call<typeof serverFlags>
 

@@ -3,8 +3,8 @@
  * A JSON object or array is one word, and stays as it is.
  */
 
-import { attempt } from '../../start/files.js'
-import { refuse } from '../command.js'
+import { attempt } from '../../start/files.ts'
+import { refuse } from '../command.ts'
 
 interface Scanned {
   /** The complete words. */

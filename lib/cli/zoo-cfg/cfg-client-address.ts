@@ -9,10 +9,10 @@
  * Source: QuorumPeerConfig.setupClientPort.
  */
 import { isIP, SocketAddress } from 'node:net'
-import type { HostAndPort } from '../../../transports/tcp/tcp-address.js'
-import { type CfgServer, listeningHost } from './cfg-members.js'
-import { JAAS_FILE } from './cfg-sasl.js'
-import type { CfgValues } from './cfg-values.js'
+import type { HostAndPort } from '../../../transports/tcp/tcp-address.ts'
+import { type CfgServer, listeningHost } from './cfg-members.ts'
+import { JAAS_FILE } from './cfg-sasl.ts'
+import type { CfgValues } from './cfg-values.ts'
 
 type PortKey = 'clientPort' | 'secureClientPort'
 

@@ -1,11 +1,11 @@
 /** Reads the members in zoo.cfg: the peer's listening address, and the option `members`. */
 
-import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
-import type { JoinOptions } from '../../host/options/join-options.js'
-import { isHostAndPort, isPort, type Member } from '../../model/members/ensemble-config.js'
-import type { MemberOptions } from '../../model/members/member-entries.js'
-import { readMembers, SERVER_FORM } from '../../model/members/server-lines.js'
-import { type CfgValues, given } from './cfg-values.js'
+import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.ts'
+import type { JoinOptions } from '../../host/options/join-options.ts'
+import { isHostAndPort, isPort, type Member } from '../../model/members/ensemble-config.ts'
+import type { MemberOptions } from '../../model/members/member-entries.ts'
+import { readMembers, SERVER_FORM } from '../../model/members/server-lines.ts'
+import { type CfgValues, given } from './cfg-values.ts'
 
 /** Hosts have no brackets. */
 export interface CfgServer extends HostAndPort {

@@ -3,10 +3,10 @@
  * Source: ServerCnxnFactory, SaslServerCallbackHandler.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { ClientSaslOptions } from '../../platform/auth/client-tls.js'
-import type { CfgValues } from './cfg-values.js'
-import { inFile } from './properties.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { ClientSaslOptions } from '../../platform/auth/client-tls.ts'
+import type { CfgValues } from './cfg-values.ts'
+import { inFile } from './properties.ts'
 
 export const JAAS_FILE = 'java.security.auth.login.config'
 const STANDARD_PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|IP|Digest|Ensemble)AuthenticationProvider$/

@@ -11,10 +11,10 @@ import {
   type ClientTlsOptions,
   TLS_VERSIONS,
   type TlsSource,
-} from '../../platform/auth/client-tls.js'
-import { type Access, readClientAddress } from './cfg-client-address.js'
-import type { CfgServer } from './cfg-members.js'
-import { type CfgValues, given } from './cfg-values.js'
+} from '../../platform/auth/client-tls.ts'
+import { type Access, readClientAddress } from './cfg-client-address.ts'
+import type { CfgServer } from './cfg-members.ts'
+import { type CfgValues, given } from './cfg-values.ts'
 
 /** Undefined if no port uses TLS. */
 export function readClientTls(

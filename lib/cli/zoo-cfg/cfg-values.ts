@@ -6,9 +6,9 @@
  * - A boolean is parsed exactly as in ZooKeeper. A value that suggests the opposite result gets a warning.
  */
 
-import type { ServerLines } from '../../model/members/server-lines.js'
-import { defined } from '../../platform/option-checks.js'
-import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.js'
+import type { ServerLines } from '../../model/members/server-lines.ts'
+import { defined } from '../../platform/option-checks.ts'
+import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.ts'
 
 /** What an operator probably means by these words. ZooKeeper may parse them differently. */
 const meant = new Map(Object.entries({ true: true, yes: true, false: false, no: false }))

@@ -5,8 +5,8 @@
  * - Keys and values are trimmed, as ZooKeeper trims them.
  */
 import { type Pair, parseLines } from 'dot-properties'
-import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { EncodingError, textOf } from '../../platform/text-file.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { EncodingError, textOf } from '../../platform/text-file.ts'
 
 /**
  * @example readProperties('dataDir = /var/donn\\u00e9es') // Map { 'dataDir' → '/var/données' }

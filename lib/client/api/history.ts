@@ -1,6 +1,6 @@
 /** The calls of a `Client` on the znode history. */
-import type { HistoryOptions, PastData, RestoreOptions, ZnodeChange, ZnodeDiff } from '../calls/history.js'
-import type { CallOptions } from '../values/client-options.js'
+import type { HistoryOptions, PastData, RestoreOptions, ZnodeChange, ZnodeDiff } from '../calls/history.ts'
+import type { CallOptions } from '../values/client-options.ts'
 
 /**
  * The calls of a `Client` on past states of znodes.

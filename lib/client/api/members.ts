@@ -1,8 +1,8 @@
 /** The calls of a `Client` on the members of the ensemble. */
 import type { Observable } from 'rxjs'
-import type { MemberList } from '../../model/members/member-entries.js'
-import type { ReadOptions } from '../calls/freshness.js'
-import type { ReconfigureOptions } from '../calls/reconfigure.js'
+import type { MemberList } from '../../model/members/member-entries.ts'
+import type { ReadOptions } from '../calls/freshness.ts'
+import type { ReconfigureOptions } from '../calls/reconfigure.ts'
 
 /** The calls of a `Client` on the member list. */
 export interface ClientMembers {

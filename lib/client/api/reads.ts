@@ -1,9 +1,9 @@
 /** The reads of a `Client`, with their results. */
-import type { Acl } from '../../model/tree/acl.js'
-import type { ReadOptions } from '../calls/freshness.js'
-import type { MultiReadResults, ReadOp } from '../calls/transaction.js'
-import type { CallOptions } from '../values/client-options.js'
-import type { Stat } from '../values/stat.js'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { ReadOptions } from '../calls/freshness.ts'
+import type { MultiReadResults, ReadOp } from '../calls/transaction.ts'
+import type { CallOptions } from '../values/client-options.ts'
+import type { Stat } from '../values/stat.ts'
 
 /** What `get` resolves with. */
 export interface Data<T> {

@@ -1,8 +1,8 @@
 /** The state, the identities and the end of the session of a `Client`. */
 import type { Observable } from 'rxjs'
-import type { ClientIdentity } from '../../model/messages/response.js'
-import type { ClientState, SessionInfo } from '../session/session-types.js'
-import type { CallOptions } from '../values/client-options.js'
+import type { ClientIdentity } from '../../model/messages/response.ts'
+import type { ClientState, SessionInfo } from '../session/session-types.ts'
+import type { CallOptions } from '../values/client-options.ts'
 
 /** The state, the identities and the end of the session of a `Client`. */
 export interface ClientSession {

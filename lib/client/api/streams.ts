@@ -1,7 +1,7 @@
 /** The observables and mirrors of a `Client`. */
 import type { Observable } from 'rxjs'
-import type { Mirror, MirrorOptions } from '../mirror/mirror.js'
-import type { ChangeRecord, ChangesOptions } from '../streams/changes.js'
+import type { Mirror, MirrorOptions } from '../mirror/mirror.ts'
+import type { ChangeRecord, ChangesOptions } from '../streams/changes.ts'
 import type {
   ChildrenState,
   DataState,
@@ -9,7 +9,7 @@ import type {
   StateOptions,
   SubtreeState,
   ZnodeEvent,
-} from '../streams/streams.js'
+} from '../streams/streams.ts'
 
 /**
  * The observables of a `Client`.

@@ -1,9 +1,9 @@
 /** The writes of a `Client`, with their options. */
-import type { Acl } from '../../model/tree/acl.js'
-import type { Transaction, TransactOptions } from '../calls/transact.js'
-import type { CreateStepOptions, MultiOp, MultiResults, VersionOption } from '../calls/transaction.js'
-import type { CallOptions } from '../values/client-options.js'
-import type { Stat } from '../values/stat.js'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { Transaction, TransactOptions } from '../calls/transact.ts'
+import type { CreateStepOptions, MultiOp, MultiResults, VersionOption } from '../calls/transaction.ts'
+import type { CallOptions } from '../values/client-options.ts'
+import type { Stat } from '../values/stat.ts'
 
 /** Options of `create`. */
 export interface CreateOptions extends CallOptions, CreateStepOptions {

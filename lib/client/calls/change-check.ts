@@ -1,5 +1,5 @@
 /** Asks the instances that follow a path what they would make of a change, before it is written (W18). */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import {
   type CandidateZnode,
   type ConsumerList,
@@ -8,10 +8,10 @@ import {
   type TypedText,
   toBase64,
   type Verdict,
-} from '../../model/messages/consumers.js'
-import { isWithin } from '../../model/tree/path.js'
-import type { Client } from '../client.js'
-import { internalsOf } from '../session/client-internals.js'
+} from '../../model/messages/consumers.ts'
+import { isWithin } from '../../model/tree/path.ts'
+import type { Client } from '../client.ts'
+import { internalsOf } from '../session/client-internals.ts'
 import {
   awaitAnswers,
   type ChangedZnode,
@@ -20,8 +20,8 @@ import {
   subjectOf,
   unusedByAll,
   whereUnused,
-} from './confirmation.js'
-import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.js'
+} from './confirmation.ts'
+import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
 
 /** In Base64, it must fit into a frame between members. */
 const CANDIDATE_KIB_MAX = 350

@@ -1,9 +1,9 @@
 /** The options of `close` on a client or a peer. They limit the caller's wait, and never stop the closing. */
-import type { ErrorCode } from '../../model/errors.js'
-import { rethrowWithCallers } from '../../platform/caller.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { awaitUntilLimit } from '../../platform/waits.js'
-import { type CallOptions, callNames, checkCallOptions } from '../values/client-options.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { rethrowWithCallers } from '../../platform/caller.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { awaitUntilLimit } from '../../platform/waits.ts'
+import { type CallOptions, callNames, checkCallOptions } from '../values/client-options.ts'
 
 /** Rejects with BAD_ARGUMENTS for an invalid limit, with ABORTED, and with `timeoutCode`. */
 export async function awaitClosing(

@@ -6,16 +6,16 @@
  * - Other clients may change the tree between two steps. If a step fails for that reason, the call reads again.
  */
 
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import type { CreateOptions, DeleteOptions, SetOptions } from '../api/writes.js'
-import { except } from '../session/reply-error.js'
-import type { CallScope } from '../session/session-types.js'
-import { badArguments } from '../values/client-options.js'
-import type { Stat } from '../values/stat.js'
-import { createWithParents, finalPath, upsert, upserts } from './missing-znodes.js'
-import type { Bytes, Fallback, Requests } from './requests.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import type { CreateOptions, DeleteOptions, SetOptions } from '../api/writes.ts'
+import { except } from '../session/reply-error.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { badArguments } from '../values/client-options.ts'
+import type { Stat } from '../values/stat.ts'
+import { createWithParents, finalPath, upsert, upserts } from './missing-znodes.ts'
+import type { Bytes, Fallback, Requests } from './requests.ts'
 
 const REQUESTS_AT_ONCE = 100
 

@@ -1,20 +1,20 @@
 /** Waits until the instances that follow a path have applied a change. In doubt, a change is not confirmed. */
-import { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.ts'
 import {
   type ConsumerList,
   type ConsumerState,
   endOf,
   type Finding,
   type Instance,
-} from '../../model/messages/consumers.js'
-import { isWithin } from '../../model/tree/path.js'
-import { pause } from '../../platform/waits.js'
-import { isTransient } from '../channel/retry.js'
-import type { Client } from '../client.js'
-import { internalsOf } from '../session/client-internals.js'
-import { jsonReading } from '../settings/readings.js'
-import { isPlainObject } from '../values/frozen.js'
-import { listConsumers, noteOf, serverPathOf } from './consumer-list.js'
+} from '../../model/messages/consumers.ts'
+import { isWithin } from '../../model/tree/path.ts'
+import { pause } from '../../platform/waits.ts'
+import { isTransient } from '../channel/retry.ts'
+import type { Client } from '../client.ts'
+import { internalsOf } from '../session/client-internals.ts'
+import { jsonReading } from '../settings/readings.ts'
+import { isPlainObject } from '../values/frozen.ts'
+import { listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
 
 const POLL_MS = 150
 /** An instance that leaves sooner has stopped. One that leaves after this long without an answer may be frozen. */

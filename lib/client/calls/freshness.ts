@@ -5,13 +5,13 @@
  * - The peer confirms all pending syncs with one quorum heartbeat. Nothing is logged.
  * - If the sync fails, the read fails.
  */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { formatZxid, isAfter, MAX_COUNTER, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import { replyError } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import type { CallScope } from '../session/session-types.js'
-import { badArguments, type CallOptions } from '../values/client-options.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { formatZxid, isAfter, MAX_COUNTER, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { replyError } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { badArguments, type CallOptions } from '../values/client-options.ts'
 
 /** Options of a read. */
 export interface ReadOptions extends CallOptions {

@@ -4,14 +4,14 @@
  * - If the transaction is refused, each call goes on alone and gets its own error.
  * - Each call keeps its signal and its deadline. After those, its step may still take effect, but before later calls.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { CreateRequest } from '../../model/messages/request.js'
-import { later, ZERO } from '../../model/zxid.js'
-import { waitFor } from '../../platform/waits.js'
-import type { CallScope } from '../session/session-types.js'
-import type { Stat } from '../values/stat.js'
-import type { Requests } from './requests.js'
-import type { Created } from './transaction.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { CreateRequest } from '../../model/messages/request.ts'
+import { later, ZERO } from '../../model/zxid.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { CallScope } from '../session/session-types.ts'
+import type { Stat } from '../values/stat.ts'
+import type { Requests } from './requests.ts'
+import type { Created } from './transaction.ts'
 
 /** `no-parent`: some znode of the group lacks its parent. After that and `alone`, nothing was written. */
 export type GroupedResult = Stat | 'exists' | 'no-parent' | 'alone'

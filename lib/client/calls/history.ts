@@ -3,27 +3,27 @@
  * - These reads are not ordered with the session's other calls. `restoreAt` is an ordinary write.
  * - Data that fail to decode are reported as `invalid` and do not fail the call.
  */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import type { MultiStep } from '../../model/messages/request.js'
-import { parentOf } from '../../model/tree/path.js'
-import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/znode.js'
-import { formatZxid, isAfter, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import type { MultiStep } from '../../model/messages/request.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/znode.ts'
+import { formatZxid, isAfter, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.ts'
 import {
   type ChannelHistory,
   HISTORY_LIMIT_MAX,
   type PastChange,
   type PastZnode,
   type ZnodeDifference,
-} from '../channel/znode-history.js'
-import type { CallScope } from '../session/session-types.js'
-import { expiredError, withoutExpired } from '../shared/expired-restores.js'
-import { badArguments, type CallOptions } from '../values/client-options.js'
-import { type Codec, tryDecode } from '../values/codec.js'
-import type { Stat } from '../values/stat.js'
-import type { Requests } from './requests.js'
-import type { CreateStepOptions } from './transaction.js'
+} from '../channel/znode-history.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { expiredError, withoutExpired } from '../shared/expired-restores.ts'
+import { badArguments, type CallOptions } from '../values/client-options.ts'
+import { type Codec, tryDecode } from '../values/codec.ts'
+import type { Stat } from '../values/stat.ts'
+import type { Requests } from './requests.ts'
+import type { CreateStepOptions } from './transaction.ts'
 
 /** The Stat of a past state. The history does not record the fields about children. */
 export type PastStat = Omit<Stat, 'pzxid' | 'cversion' | 'numChildren'>

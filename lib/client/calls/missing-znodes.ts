@@ -2,18 +2,18 @@
  * Creates what a write finds missing: the znode of an upsert, and the ancestors of a create. Neither is atomic.
  * While a `set` creates its znode, the client's other upserts by `set` at that path wait. They are then sent in order.
  */
-import { hasCode } from '../../model/errors.js'
-import type { CreateRequest } from '../../model/messages/request.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { parentOf } from '../../model/tree/path.js'
-import { waitFor } from '../../platform/waits.js'
-import { except } from '../session/reply-error.js'
-import type { CallScope } from '../session/session-types.js'
-import { badArguments } from '../values/client-options.js'
-import type { Stat } from '../values/stat.js'
-import { createInGroup } from './grouped-creates.js'
-import type { Requests } from './requests.js'
-import type { Created, CreateStepOptions } from './transaction.js'
+import { hasCode } from '../../model/errors.ts'
+import type { CreateRequest } from '../../model/messages/request.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { waitFor } from '../../platform/waits.ts'
+import { except } from '../session/reply-error.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { badArguments } from '../values/client-options.ts'
+import type { Stat } from '../values/stat.ts'
+import { createInGroup } from './grouped-creates.ts'
+import type { Requests } from './requests.ts'
+import type { Created, CreateStepOptions } from './transaction.ts'
 
 export interface UpsertChoices {
   readonly upsert?: boolean | undefined

@@ -4,18 +4,18 @@
  * - The request is sent once. If it is refused, the client reads the member list to explain why.
  * - The reply to a change of voters comes during the joint configuration. The call waits until that has ended.
  */
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { changedMembers, memberChangeErrors } from '../../model/members/changed-members.js'
-import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
-import { type MemberEntries, readEntries } from '../../model/members/member-entries.js'
-import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
-import { formatZxid, isAfter, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import { unexpectedReply } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import type { CallScope } from '../session/session-types.js'
-import { badArguments, type CallOptions, callNames, checkCallOptions } from '../values/client-options.js'
-import { readList } from './member-reads.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.ts'
+import { changedMembers, memberChangeErrors } from '../../model/members/changed-members.ts'
+import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.ts'
+import { type MemberEntries, readEntries } from '../../model/members/member-entries.ts'
+import type { DynamicConfig, MemberChange } from '../../model/members/member-list.ts'
+import { formatZxid, isAfter, type Zxid, zxidFromBigint } from '../../model/zxid.ts'
+import { unexpectedReply } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { badArguments, type CallOptions, callNames, checkCallOptions } from '../values/client-options.ts'
+import { readList } from './member-reads.ts'
 
 /**
  * What `reconfigure` takes. Without `join`, `leave` and `members`, the same members get a new version.

@@ -1,10 +1,10 @@
 /** The znode history of a server, by reads of a virtual path. host/clients/history-reads.ts answers them. */
-import { ZooKeeperError } from '../../model/errors.js'
-import { HISTORY_PATHS } from '../../model/messages/peer-paths.js'
-import type { ChannelHistory, HistoryAnswerPart } from '../channel/znode-history.js'
-import { except } from '../session/reply-error.js'
-import type { CallScope } from '../session/session-types.js'
-import type { Requests } from './requests.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { HISTORY_PATHS } from '../../model/messages/peer-paths.ts'
+import type { ChannelHistory, HistoryAnswerPart } from '../channel/znode-history.ts'
+import { except } from '../session/reply-error.ts'
+import type { CallScope } from '../session/session-types.ts'
+import type { Requests } from './requests.ts'
 
 export function remoteHistory({ whole }: Requests, scope: CallScope): ChannelHistory {
   const readPart = async (query: string, offset: number): Promise<HistoryAnswerPart> => {

@@ -4,9 +4,9 @@
  * - A step holds its value unencoded, so the same steps work with every codec.
  * - The client validates steps when it is given them. `op` validates nothing.
  */
-import type { ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import type { Stat } from '../values/stat.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { Stat } from '../values/stat.ts'
 
 /** The result of `op.create`. */
 export interface Created {

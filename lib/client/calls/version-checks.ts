@@ -6,13 +6,13 @@
  *   recreated in that window and reaches the same version.
  * - The steps leave no znode behind, but watches fire for the probe znodes that they create and delete.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { CheckRequest, MultiStep } from '../../model/messages/request.js'
-import type { ChildrenResponse, DataResponse } from '../../model/messages/response.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { sameZxid } from '../../model/zxid.js'
-import type { CallScope } from '../session/session-types.js'
-import type { Requests } from './requests.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { CheckRequest, MultiStep } from '../../model/messages/request.ts'
+import type { ChildrenResponse, DataResponse } from '../../model/messages/response.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { sameZxid } from '../../model/zxid.ts'
+import type { CallScope } from '../session/session-types.ts'
+import type { Requests } from './requests.ts'
 
 type Found = DataResponse | ChildrenResponse | undefined
 

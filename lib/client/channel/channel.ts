@@ -8,18 +8,18 @@
  * - Identities belong to the attachment, not to the session: see `ChannelAttachment.send`.
  */
 
-import type { ErrorCode, Outcome } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
-import type { Response, ResponseAt } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import type { SharedMirrors } from './shared-mirrors.js'
-import type { FollowOptions, SubtreeFeedReceiver } from './subtree-feed.js'
-import type { UpdateLocks } from './update-locks.js'
-import type { ChannelHistory } from './znode-history.js'
+import type { ErrorCode, Outcome } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import type { ClientRequest, LookUpRequest } from '../../model/messages/request.ts'
+import type { Response, ResponseAt } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import type { SharedMirrors } from './shared-mirrors.ts'
+import type { FollowOptions, SubtreeFeedReceiver } from './subtree-feed.ts'
+import type { UpdateLocks } from './update-locks.ts'
+import type { ChannelHistory } from './znode-history.ts'
 
 export interface ChannelEvent extends WatchEvent {
   /**

@@ -7,8 +7,8 @@
  *   stream. A call of the application is never retried.
  */
 
-import type { ErrorCode } from '../../model/errors.js'
-import { backOff, jitter } from '../../platform/waits.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { backOff, jitter } from '../../platform/waits.ts'
 
 /** A source of uniformly distributed uint32. The Random of the host and of the simulation fit. */
 export interface ClientRandom {

@@ -5,8 +5,8 @@
  * - Values are shared per codec object. Each `withSchema` call makes a new codec, so reuse its result to share.
  * - A mirror looks up only znodes that its own client has read.
  */
-import type { Codec } from '../values/codec.js'
-import type { Stat } from '../values/stat.js'
+import type { Codec } from '../values/codec.ts'
+import type { Stat } from '../values/stat.ts'
 
 /** The decoded values that a mirror shares. */
 export interface DecodedZnodes {

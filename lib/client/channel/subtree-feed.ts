@@ -6,11 +6,11 @@
  * - Paths are server paths. The client applies its chroot.
  * - The bytes may be the replica's own: never change them.
  */
-import type { ZooKeeperError } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import type { AuthRequest } from '../../model/messages/request.js'
-import type { Stat } from '../../model/tree/znode.js'
-import type { Zxid } from '../../model/zxid.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import type { AuthRequest } from '../../model/messages/request.ts'
+import type { Stat } from '../../model/tree/znode.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 /** One change of one znode. */
 export interface CommittedChange {

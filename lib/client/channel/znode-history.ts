@@ -5,10 +5,10 @@
  * - A query for a zxid older than the history rejects with HISTORY_PURGED, which names the earliest zxid.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import type { Acl } from '../../model/tree/acl.js'
-import type { Owner } from '../../model/tree/znode.js'
-import type { Zxid } from '../../model/zxid.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { Owner } from '../../model/tree/znode.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 /** A past state of a znode, without its children. */
 export interface PastZnode {

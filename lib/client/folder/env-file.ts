@@ -7,9 +7,9 @@
  *   closing quote, a `#` that touches an unquoted value, and a no-break space around one. A shell keeps the last two.
  * - A name that stands twice is an error. So are two spellings of one setting with different values.
  */
-import { lettersOf } from '../settings/environment.js'
-import { isPlainObject } from '../values/frozen.js'
-import { FileFault, faultAt, ODD_SPACES, shown } from './file-fault.js'
+import { lettersOf } from '../settings/environment.ts'
+import { isPlainObject } from '../values/frozen.ts'
+import { FileFault, faultAt, ODD_SPACES, shown } from './file-fault.ts'
 
 const BLANK = /[ \t]*(?:#[^\n]*)?(?:\n|$)/y
 const NAME = /[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y

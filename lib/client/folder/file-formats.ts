@@ -6,13 +6,13 @@
  * - A value that JSON cannot hold exactly is an error, because the change would go unnoticed.
  * - The parsers of YAML and TOML load when the first such file appears.
  */
-import { loadOnce } from '../../platform/descriptors.js'
-import { requireInstalled, resolveInstalled } from '../../platform/installed-package.js'
-import { EncodingError, textOf } from '../../platform/text-file.js'
-import { formatEnv, parseEnv, withTexts } from './env-file.js'
-import { FileFault, faultAt, type Warn } from './file-fault.js'
-import { parseJsonFile } from './strict-json.js'
-import { FILE_BYTES_MAX, nestingOf } from './value-checks.js'
+import { loadOnce } from '../../platform/descriptors.ts'
+import { requireInstalled, resolveInstalled } from '../../platform/installed-package.ts'
+import { EncodingError, textOf } from '../../platform/text-file.ts'
+import { formatEnv, parseEnv, withTexts } from './env-file.ts'
+import { FileFault, faultAt, type Warn } from './file-fault.ts'
+import { parseJsonFile } from './strict-json.ts'
+import { FILE_BYTES_MAX, nestingOf } from './value-checks.ts'
 
 export type FileFormat = 'json' | 'yaml' | 'toml' | 'env'
 
@@ -88,12 +88,12 @@ const loaders: { readonly [K in FileFormat]: () => Promise<Format> } = {
 
 /** Cached, because a bundle runs a module only once, even if it throws. */
 /** The package yaml calls `require`, which esbuild's ES modules lack. Such a bundle takes the installed copy. */
-const loadYaml = loadOnce<typeof import('./yaml-file.js')>(() =>
-  withParser('yaml', () => import('./yaml-file.js')).catch(() =>
+const loadYaml = loadOnce<typeof import('./yaml-file.ts')>(() =>
+  withParser('yaml', () => import('./yaml-file.ts')).catch(() =>
     requireInstalled('./dist/commonjs/lib/client/folder/yaml-file.js'),
   ),
 )
-const loadToml = loadOnce(() => withParser('smol-toml', () => import('./toml-file.js')))
+const loadToml = loadOnce(() => withParser('smol-toml', () => import('./toml-file.ts')))
 
 /** Finds the package first: Node.js 20 takes it for missing for good, if the descriptors run out during the import. */
 async function withParser<T>(name: string, load: () => Promise<T>): Promise<T> {

@@ -7,11 +7,11 @@
 
 import { type FSWatcher, watch } from 'node:fs'
 import { join } from 'node:path'
-import type { ClientClock } from '../../platform/clock.js'
-import { waitFor } from '../../platform/waits.js'
-import type { Client } from '../client.js'
-import { listFolder } from './folder-listing.js'
-import { type FolderPass, type FolderSync, problemOf } from './folder-sync.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { Client } from '../client.ts'
+import { listFolder } from './folder-listing.ts'
+import { type FolderPass, type FolderSync, problemOf } from './folder-sync.ts'
 
 /** The folder is listed this often, even if no watcher reports a change. */
 const POLL_MS = 1000

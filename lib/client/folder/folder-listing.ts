@@ -9,9 +9,9 @@
 import type { BigIntStats } from 'node:fs'
 import { lstat, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { validatePath } from '../../model/tree/path.js'
-import { FileFault } from './file-fault.js'
-import { formatOf, isConfigurationFolder, whySkipped } from './file-formats.js'
+import { validatePath } from '../../model/tree/path.ts'
+import { FileFault } from './file-fault.ts'
+import { formatOf, isConfigurationFolder, whySkipped } from './file-formats.ts'
 
 /** More entries suggest a wrong folder, or links that form cycles. */
 const ENTRIES_MAX = 100_000

@@ -1,8 +1,8 @@
 /** The record of a sync into a folder: a hidden file there, which tells its own files from those of others. */
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isMissing } from './folder-listing.js'
-import { digestOf, type SyncRecord } from './sync-plan.js'
+import { isMissing } from './folder-listing.ts'
+import { digestOf, type SyncRecord } from './sync-plan.ts'
 
 export class FolderRecord {
   readonly #file: string

@@ -8,11 +8,11 @@
  */
 import { mkdir, readFile, realpath, rename, rmdir, stat, unlink, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { FileFault } from './file-fault.js'
-import { fileText, formatOf, jsonOf } from './file-formats.js'
-import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.js'
-import type { Contents, PlannedChange } from './sync-plan.js'
-import { FILE_BYTES_MAX } from './value-checks.js'
+import { FileFault } from './file-fault.ts'
+import { fileText, formatOf, jsonOf } from './file-formats.ts'
+import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.ts'
+import type { Contents, PlannedChange } from './sync-plan.ts'
+import { FILE_BYTES_MAX } from './value-checks.ts'
 
 export const DANGLING = 'the target of the link is missing; restore it, or delete the link'
 /** After this many attempts, files that are still changing are skipped, so that they do not block the others. */

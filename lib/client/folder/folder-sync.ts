@@ -7,14 +7,14 @@
  */
 
 import { basename, join } from 'node:path'
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import { FileFault } from './file-fault.js'
-import { formatOf, jsonInFile } from './file-formats.js'
-import { isMissing } from './folder-listing.js'
-import { FolderRecord } from './folder-record.js'
-import { DANGLING, type FolderContent, type FolderSide, TargetChanged } from './folder-side.js'
-import { type Contents, type PlannedChange, planSync, recordAfter, type SyncPlan, type SyncRules } from './sync-plan.js'
-import type { TreeContent, TreeSide } from './tree-side.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { FileFault } from './file-fault.ts'
+import { formatOf, jsonInFile } from './file-formats.ts'
+import { isMissing } from './folder-listing.ts'
+import { FolderRecord } from './folder-record.ts'
+import { DANGLING, type FolderContent, type FolderSide, TargetChanged } from './folder-side.ts'
+import { type Contents, type PlannedChange, planSync, recordAfter, type SyncPlan, type SyncRules } from './sync-plan.ts'
+import type { TreeContent, TreeSide } from './tree-side.ts'
 
 /** A znode or a file that a pass of `syncFolder` has created, changed or deleted. */
 export interface FolderChange {

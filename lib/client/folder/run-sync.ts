@@ -1,10 +1,10 @@
 /** Validates the arguments of `syncFolder` and runs the sync. */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { isAcl } from '../../model/messages/request-check.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { validatePath } from '../../model/tree/path.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isAcl } from '../../model/messages/request-check.ts'
+import { TIMER_MS_MAX } from '../../model/timing.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { validatePath } from '../../model/tree/path.ts'
 import {
   abortSignal,
   aFunction,
@@ -14,15 +14,15 @@ import {
   oneOf,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import { waitFor } from '../../platform/waits.js'
-import type { Client } from '../client.js'
-import { Callback } from '../session/callback.js'
-import { type ClientInternals, internalsOf } from '../session/client-internals.js'
-import { FolderFollower } from './folder-follower.js'
-import { FolderSide } from './folder-side.js'
-import { type ChangeCheck, type FolderPass, FolderSync } from './folder-sync.js'
-import { TreeSide } from './tree-side.js'
+} from '../../platform/option-checks.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { Client } from '../client.ts'
+import { Callback } from '../session/callback.ts'
+import { type ClientInternals, internalsOf } from '../session/client-internals.ts'
+import { FolderFollower } from './folder-follower.ts'
+import { FolderSide } from './folder-side.ts'
+import { type ChangeCheck, type FolderPass, FolderSync } from './folder-sync.ts'
+import { TreeSide } from './tree-side.ts'
 
 /** Options of `syncFolder`. */
 export interface SyncFolderOptions {

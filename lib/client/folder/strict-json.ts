@@ -5,8 +5,8 @@
  * - A file may have comments and trailing commas. A znode may not, because its readers use `JSON.parse`.
  */
 import { type Node, type ParseOptions, parseTree, printParseErrorCode, visit } from 'jsonc-parser'
-import { faultAt, shown, type Warn } from './file-fault.js'
-import { checkNumber, DEPTH_MAX, TOO_DEEP } from './value-checks.js'
+import { faultAt, shown, type Warn } from './file-fault.ts'
+import { checkNumber, DEPTH_MAX, TOO_DEEP } from './value-checks.ts'
 
 /** No cause quotes the text, which may be a password. */
 const CAUSES: Record<ReturnType<typeof printParseErrorCode>, string> = {

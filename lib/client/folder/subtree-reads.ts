@@ -1,11 +1,11 @@
 /** Reads a subtree as `walk` does, but several siblings in one round trip. Each pass of a sync reads all its znodes. */
-import { joinPath } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import type { Client } from '../client.js'
-import { internalsOf } from '../session/client-internals.js'
-import { except } from '../session/reply-error.js'
-import type { CallOptions } from '../values/client-options.js'
-import type { Stat } from '../values/stat.js'
+import { joinPath } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import type { Client } from '../client.ts'
+import { internalsOf } from '../session/client-internals.ts'
+import { except } from '../session/reply-error.ts'
+import type { CallOptions } from '../values/client-options.ts'
+import type { Stat } from '../values/stat.ts'
 
 const READS_AT_ONCE = 32
 

@@ -1,8 +1,8 @@
 /** `syncFolder` loads its implementation on the first call. See docs/guide/configuration-files.md. */
 
-import type { Client } from '../client.js'
-import type { FolderPass } from './folder-sync.js'
-import type { SyncFolderOptions } from './run-sync.js'
+import type { Client } from '../client.ts'
+import type { FolderPass } from './folder-sync.ts'
+import type { SyncFolderOptions } from './run-sync.ts'
 
 export type { SyncFolderOptions }
 
@@ -57,6 +57,6 @@ export async function syncFolder(
   path: string,
   options: SyncFolderOptions = {},
 ): Promise<FolderPass> {
-  const { runSync } = await import('./run-sync.js')
+  const { runSync } = await import('./run-sync.ts')
   return runSync(client, folder, path, options)
 }

@@ -5,8 +5,8 @@
  * - A written file has its names in the order of the value. The writer of smol-toml would move tables to the end.
  */
 import { parse, TomlDate, TomlError } from 'smol-toml'
-import { FileFault, faultAt, shown, type Warn } from './file-fault.js'
-import { checkNumber, DEPTH_MAX, dateText, nestingOf, TOO_DEEP } from './value-checks.js'
+import { FileFault, faultAt, shown, type Warn } from './file-fault.ts'
+import { checkNumber, DEPTH_MAX, dateText, nestingOf, TOO_DEEP } from './value-checks.ts'
 
 /** @throws FileFault, with line and column of every error in the syntax */
 export function parseToml(text: string, warn?: Warn): unknown {

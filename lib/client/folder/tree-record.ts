@@ -4,13 +4,13 @@
  * - It lies outside of the subtree, so that no reader of the configuration sees it.
  * - It holds for one life of the subtree's root. A subtree that is deleted and created again gets all files.
  */
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { nameOf } from '../../model/tree/path.js'
-import { type MultiOp, op } from '../calls/transaction.js'
-import type { Client } from '../client.js'
-import type { CallOptions } from '../values/client-options.js'
-import { readSubtree } from './subtree-reads.js'
-import { digestOf, type SyncRecord } from './sync-plan.js'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import { nameOf } from '../../model/tree/path.ts'
+import { type MultiOp, op } from '../calls/transaction.ts'
+import type { Client } from '../client.ts'
+import type { CallOptions } from '../values/client-options.ts'
+import { readSubtree } from './subtree-reads.ts'
+import { digestOf, type SyncRecord } from './sync-plan.ts'
 
 export const RECORD_PATHS = '/zookeeper/vivarium-sync-'
 

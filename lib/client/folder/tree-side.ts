@@ -6,20 +6,20 @@
  * - Changes that do not fit into one request are written in several, folders and new values first.
  */
 
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { type MultiOp, op } from '../calls/transaction.js'
-import type { Client } from '../client.js'
-import { chrootOf, internalsOf } from '../session/client-internals.js'
-import { raw } from '../values/codec.js'
-import type { Stat } from '../values/stat.js'
-import type { FileFault } from './file-fault.js'
-import { formatOf, isConfigurationFolder, jsonBy, textIn, whySkipped } from './file-formats.js'
-import { parseJson } from './strict-json.js'
-import { readSubtree } from './subtree-reads.js'
-import type { Contents, PlannedChange, SyncRecord } from './sync-plan.js'
-import { RECORD_PATHS, TreeRecord } from './tree-record.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.ts'
+import { type MultiOp, op } from '../calls/transaction.ts'
+import type { Client } from '../client.ts'
+import { chrootOf, internalsOf } from '../session/client-internals.ts'
+import { raw } from '../values/codec.ts'
+import type { Stat } from '../values/stat.ts'
+import type { FileFault } from './file-fault.ts'
+import { formatOf, isConfigurationFolder, jsonBy, textIn, whySkipped } from './file-formats.ts'
+import { parseJson } from './strict-json.ts'
+import { readSubtree } from './subtree-reads.ts'
+import type { Contents, PlannedChange, SyncRecord } from './sync-plan.ts'
+import { RECORD_PATHS, TreeRecord } from './tree-record.ts'
 
 interface Found {
   readonly bytes: Uint8Array | undefined

@@ -1,6 +1,6 @@
 /** The limits of a value, and the checks of numbers and dates that all formats share. */
-import { fidelityOf } from '../../model/exact-number.js'
-import { faultAt, shown, type Warn } from './file-fault.js'
+import { fidelityOf } from '../../model/exact-number.ts'
+import { faultAt, shown, type Warn } from './file-fault.ts'
 
 /** A larger file would not fit into a znode. */
 export const FILE_BYTES_MAX = 16 * 1024 * 1024

@@ -25,8 +25,8 @@ import {
   type YAMLError,
   type YAMLMap,
 } from 'yaml'
-import { FileFault, faultAt, ODD_SPACES, shown, type Warn } from './file-fault.js'
-import { checkNumber, DEPTH_MAX, dateText, FILE_BYTES_MAX, nestingOf, TOO_DEEP } from './value-checks.js'
+import { FileFault, faultAt, ODD_SPACES, shown, type Warn } from './file-fault.ts'
+import { checkNumber, DEPTH_MAX, dateText, FILE_BYTES_MAX, nestingOf, TOO_DEEP } from './value-checks.ts'
 
 const OTHER_IN_1_1 = /^(?:yes|no|on|off)$/i
 /** An odd space where YAML needs an ordinary one: as indentation, after `-` or `name:`, and around a value. */

@@ -1,9 +1,9 @@
 /** A change that is not written yet, as one mirror would decode it. The mirror and its subscribers never see it. */
-import type { CandidateZnode, TypedText } from '../../model/messages/consumers.js'
-import type { Stat } from '../values/stat.js'
-import type { MirrorCopy, MirroredZnode } from './mirror-copy.js'
-import { MirrorSnapshot } from './mirror-snapshot.js'
-import { VersionedMap } from './versioned-map.js'
+import type { CandidateZnode, TypedText } from '../../model/messages/consumers.ts'
+import type { Stat } from '../values/stat.ts'
+import type { MirrorCopy, MirroredZnode } from './mirror-copy.ts'
+import { MirrorSnapshot } from './mirror-snapshot.ts'
+import { VersionedMap } from './versioned-map.ts'
 
 export interface Candidate<T = unknown> {
   /** By name in the mirror. Undefined for a deletion. */

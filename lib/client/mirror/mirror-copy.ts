@@ -6,16 +6,16 @@
  * - Data that do not decode or do not fit their schema leave the last valid value in place.
  * - While `keepsHidden` is set, a znode that an ACL hides keeps its last value too. The copy is then of no one zxid.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { isWithin } from '../../model/tree/path.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.js'
-import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
-import type { Chroot } from '../values/chroot.js'
-import { bindCodec, type Codec, decodeValue, tryDecode } from '../values/codec.js'
-import { deepFreeze } from '../values/frozen.js'
-import { type Stat, toStat } from '../values/stat.js'
-import { VersionedMap } from './versioned-map.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isWithin } from '../../model/tree/path.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.ts'
+import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.ts'
+import type { Chroot } from '../values/chroot.ts'
+import { bindCodec, type Codec, decodeValue, tryDecode } from '../values/codec.ts'
+import { deepFreeze } from '../values/frozen.ts'
+import { type Stat, toStat } from '../values/stat.ts'
+import { VersionedMap } from './versioned-map.ts'
 
 /** A znode in a mirror. */
 export interface MirroredZnode<T> {

@@ -1,7 +1,7 @@
 /** The feed behind a mirror. It reads with all logins of its client, also with those that are added later. */
-import { afterStale, type SubtreeFeedReceiver } from '../channel/subtree-feed.js'
-import type { Session } from '../session/session.js'
-import type { Streams } from '../streams/streams.js'
+import { afterStale, type SubtreeFeedReceiver } from '../channel/subtree-feed.ts'
+import type { Session } from '../session/session.ts'
+import type { Streams } from '../streams/streams.ts'
 
 /** Returns a function that stops the feed. */
 export function followWithLogins(

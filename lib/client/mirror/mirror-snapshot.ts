@@ -1,7 +1,7 @@
 /** The state of a mirror at one moment. It never changes, and shares its values with the mirror. */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { MirroredZnode } from './mirror-copy.js'
-import type { MapSnapshot } from './versioned-map.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { MirroredZnode } from './mirror-copy.ts'
+import type { MapSnapshot } from './versioned-map.ts'
 
 /** @internal The last change of a mirror. */
 export interface MirrorChange {

@@ -1,5 +1,5 @@
 /** Warns once of a client that opens the same paths again and again, as a handler does that never closes its mirror. */
-import type { ClientInternals } from '../session/client-internals.js'
+import type { ClientInternals } from '../session/client-internals.ts'
 
 /** The first mirror of each path does not count, because a service may have one for each tenant. */
 const DUPLICATES_MAX = 1000

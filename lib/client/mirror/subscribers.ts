@@ -6,8 +6,8 @@
  * - A new subscriber gets the current state at once. The same value is never emitted twice in a row.
  */
 import type { Subscriber } from 'rxjs'
-import type { ZooKeeperError } from '../../model/errors.js'
-import type { ClientClock } from '../../platform/clock.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import type { ClientClock } from '../../platform/clock.ts'
 
 const SLICE_MS = 5
 /** How many subscribers are notified between two clock reads. */

@@ -1,5 +1,5 @@
 /** What buses tell `health()` and `metrics()`. A limiter in memory has a bus too. A peer's clients share a meter. */
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.ts'
 
 export interface BusReport {
   readonly path: string

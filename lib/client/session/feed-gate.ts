@@ -6,15 +6,15 @@
  * - The session gets everything in channel order, so whatever follows a held reply waits too (C2, W1).
  * - When the attachment ends, the feeds become stale and all held deliveries are released.
  */
-import type { ErrorCode } from '../../model/errors.js'
-import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
-import type { ClientRequest } from '../../model/messages/request.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { nextTick, queueMicrotask } from '../../platform/timers.js'
-import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.js'
-import { type Linked, LinkedQueue } from './linked-queue.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { QUESTION_PATHS } from '../../model/messages/peer-paths.ts'
+import type { ClientRequest } from '../../model/messages/request.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { nextTick, queueMicrotask } from '../../platform/timers.ts'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.ts'
+import { type Linked, LinkedQueue } from './linked-queue.ts'
 
 export interface GatedFeed {
   /** See `FollowOptions`. */

@@ -5,11 +5,11 @@
  * - It tracks the session's lease, and estimates it if the channel does not report one.
  */
 
-import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { leaseMs } from '../../model/tree/session-record.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../channel/channel.js'
+import type { ClientRequest, LookUpRequest } from '../../model/messages/request.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { leaseMs } from '../../model/tree/session-record.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../channel/channel.ts'
 
 export class LiveAttachment {
   readonly #attachment: ChannelAttachment

@@ -2,8 +2,8 @@
  * Keeps the keys of a client's shared maps out of the log, because they are data, such as session ids.
  * A line names an entry by its path: in a field, or as the `path` of an error or of its causes.
  */
-import { nameOf, parentOf } from '../../model/tree/path.js'
-import { type LogFields, withVisibleErrors } from '../../platform/logger.js'
+import { nameOf, parentOf } from '../../model/tree/path.ts'
+import { type LogFields, withVisibleErrors } from '../../platform/logger.ts'
 
 const SHOWN_LENGTH_MAX = 6
 /** From this many maps on, every path counts as that of an entry. */

@@ -1,8 +1,8 @@
 /** The last write and read of a client in each epoch, over all its sessions. A restore loses the end of an epoch. */
-import { DURABLE_PATHS } from '../../model/messages/peer-paths.js'
-import { type ClientRequest, isZnodeWrite } from '../../model/messages/request.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { DURABLE_PATHS } from '../../model/messages/peer-paths.ts'
+import { type ClientRequest, isZnodeWrite } from '../../model/messages/request.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 
 const EPOCHS_MAX = 1000
 

@@ -7,13 +7,13 @@
  * - This class has no clock: the caller passes the time.
  */
 
-import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors.js'
-import type { ClientRequest } from '../../model/messages/request.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { IDENTITIES_MAX, IDENTITY_BYTES_MAX } from '../../model/tree/acl.js'
-import { withCurrentStack } from '../../platform/caller.js'
-import { type Linked, LinkedQueue } from './linked-queue.js'
-import { whyEnded } from './session-end.js'
+import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors.ts'
+import type { ClientRequest } from '../../model/messages/request.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { IDENTITIES_MAX, IDENTITY_BYTES_MAX } from '../../model/tree/acl.ts'
+import { withCurrentStack } from '../../platform/caller.ts'
+import { type Linked, LinkedQueue } from './linked-queue.ts'
+import { whyEnded } from './session-end.ts'
 
 export interface PendingCall {
   readonly request: ClientRequest

@@ -7,22 +7,22 @@
  * - `lastZxidSeen` never decreases, unless the replica is replaced. Only ordinary replies increase it (C3).
  */
 
-import type { ErrorCode } from '../../model/errors.js'
-import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import { STORED_PATH } from '../../model/messages/peer-paths.js'
-import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
-import type { ResponseAt } from '../../model/messages/response.js'
-import { leaseMs } from '../../model/tree/session-record.js'
-import { later, ZERO, type Zxid } from '../../model/zxid.js'
-import type { AttachOptions, Channel } from '../channel/channel.js'
-import { isTransient } from '../channel/retry.js'
-import type { ResolvedOptions } from '../values/client-options.js'
-import { FeedGate } from './feed-gate.js'
-import { LiveAttachment } from './live-attachment.js'
-import { type PendingCall, PendingCalls } from './pending-calls.js'
-import { isFinal, whyEnded } from './session-end.js'
-import type { ClientState, SessionInfo, SessionListener } from './session-types.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import { STORED_PATH } from '../../model/messages/peer-paths.ts'
+import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.ts'
+import type { ResponseAt } from '../../model/messages/response.ts'
+import { leaseMs } from '../../model/tree/session-record.ts'
+import { later, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { AttachOptions, Channel } from '../channel/channel.ts'
+import { isTransient } from '../channel/retry.ts'
+import type { ResolvedOptions } from '../values/client-options.ts'
+import { FeedGate } from './feed-gate.ts'
+import { LiveAttachment } from './live-attachment.ts'
+import { type PendingCall, PendingCalls } from './pending-calls.ts'
+import { isFinal, whyEnded } from './session-end.ts'
+import type { ClientState, SessionInfo, SessionListener } from './session-types.ts'
 
 /** The callbacks into the session. */
 interface ReconnectorDependencies {

@@ -1,7 +1,7 @@
 /** Turns an error reply into the error that the application sees. */
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { MultiStep } from '../../model/messages/request.js'
-import type { ErrorResponse, Response } from '../../model/messages/response.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { MultiStep } from '../../model/messages/request.ts'
+import type { ErrorResponse, Response } from '../../model/messages/response.ts'
 
 /** ZooKeeper's protocol carries only a code. */
 const BUSY_OR_NO_STORE = 'the server is busy, or needs its store for an ephemeral znode; try again later'

@@ -1,5 +1,5 @@
 /** The ways in which a session ends: closed by the application, or by one of a few final codes. */
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.ts'
 
 /** The final codes and their messages. */
 const ends = {

@@ -1,5 +1,5 @@
 /** The timers of one session, on its channel's clock. When the session ends, no timer is left (R3). */
-import type { ClientClock } from '../../platform/clock.js'
+import type { ClientClock } from '../../platform/clock.ts'
 
 export class SessionTimers {
   readonly #clock: ClientClock

@@ -1,9 +1,9 @@
 /** The types that a session shares with its parts and its callers. */
-import type { ZooKeeperError } from '../../model/errors.js'
-import type { Request } from '../../model/messages/request.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { TracedCall } from '../../platform/tracing/call-spans.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import type { Request } from '../../model/messages/request.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { TracedCall } from '../../platform/tracing/call-spans.ts'
 
 /**
  * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: the

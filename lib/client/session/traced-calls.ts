@@ -3,10 +3,10 @@
  * - A traced call settles as it does without a span, one microtask later. An unhandled rejection stays unhandled.
  * - The context never pushes a request over the size limit: near the limit it is omitted.
  */
-import { type ClientRequest, isTraceable } from '../../model/messages/request.js'
-import { requestBytes } from '../../model/messages/request-check.js'
-import { TRACE_BYTES_MAX } from '../../model/messages/trace-context.js'
-import type { TracedCall } from '../../platform/tracing/call-spans.js'
+import { type ClientRequest, isTraceable } from '../../model/messages/request.ts'
+import { requestBytes } from '../../model/messages/request-check.ts'
+import { TRACE_BYTES_MAX } from '../../model/messages/trace-context.ts'
+import type { TracedCall } from '../../platform/tracing/call-spans.ts'
 
 /** @param call must not throw. */
 export function traced<R>(span: TracedCall, call: () => Promise<R>): Promise<R> {

@@ -2,20 +2,20 @@
  * What settings answer to an operator: their keys, and what they would make of a change.
  * Only the question for values gets any, and never a secret or the text of a variable.
  */
-import { stringifyWith } from '../../model/json-form.js'
-import type { SettingKey } from '../../model/messages/consumers.js'
-import type { Candidate } from '../mirror/candidate.js'
-import type { MirrorAnswer } from '../session/client-internals.js'
-import { isPlainObject, isSameValue } from '../values/frozen.js'
-import { putEnvironment, type Variable } from './environment.js'
-import type { Naming } from './file-znodes.js'
-import { mistypedLists, overrides, refusals, refusedZnodes, unusedKeys } from './findings.js'
-import { MergedSources, valueAt } from './merged-sources.js'
-import { typeNameOf } from './readings.js'
-import { HIDDEN, type Secrets, textsOf } from './secrets.js'
-import { typesOf } from './text-types.js'
-import { type Content, putTree } from './tree-source.js'
-import { validateMerged } from './validation.js'
+import { stringifyWith } from '../../model/json-form.ts'
+import type { SettingKey } from '../../model/messages/consumers.ts'
+import type { Candidate } from '../mirror/candidate.ts'
+import type { MirrorAnswer } from '../session/client-internals.ts'
+import { isPlainObject, isSameValue } from '../values/frozen.ts'
+import { putEnvironment, type Variable } from './environment.ts'
+import type { Naming } from './file-znodes.ts'
+import { mistypedLists, overrides, refusals, refusedZnodes, unusedKeys } from './findings.ts'
+import { MergedSources, valueAt } from './merged-sources.ts'
+import { typeNameOf } from './readings.ts'
+import { HIDDEN, type Secrets, textsOf } from './secrets.ts'
+import { typesOf } from './text-types.ts'
+import { type Content, putTree } from './tree-source.ts'
+import { validateMerged } from './validation.ts'
 
 const VALUE_LENGTH_MAX = 1000
 /** A shorter text may be part of another value by chance. */

@@ -1,7 +1,7 @@
 /** Prepares a value that an operator has edited as text, in the command or on the admin page. */
-import type { Client } from '../client.js'
-import { except } from '../session/reply-error.js'
-import { hasMarks, unmarkChanges } from '../values/default-marks.js'
+import type { Client } from '../client.ts'
+import { except } from '../session/reply-error.ts'
+import { hasMarks, unmarkChanges } from '../values/default-marks.ts'
 
 /** The data to write at `path`, in which settings skip no changed field. Data for a new znode stay as they are. */
 export async function editedValue(

@@ -6,10 +6,10 @@
  *   Without one it is in camel case.
  * - A variable without a value counts as missing.
  */
-import { badArguments } from '../values/client-options.js'
-import { isPlainObject } from '../values/frozen.js'
-import { type StandardSchema, validate } from '../values/schema.js'
-import { DEPTH_MAX, fieldOf, type MergedSources } from './merged-sources.js'
+import { badArguments } from '../values/client-options.ts'
+import { isPlainObject } from '../values/frozen.ts'
+import { type StandardSchema, validate } from '../values/schema.ts'
+import { DEPTH_MAX, fieldOf, type MergedSources } from './merged-sources.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 

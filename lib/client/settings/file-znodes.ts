@@ -5,9 +5,9 @@
  *   below the settings' own znode, it has no prefix, and sets a part of that file's setting.
  * - A name that spells its setting exactly wins over that. A name that matches no setting stays as it is.
  */
-import type { StandardSchema } from '../values/schema.js'
-import { type EnvOption, placeVariables, type Variable, variablesOf } from './environment.js'
-import type { MergedSources, Origin } from './merged-sources.js'
+import type { StandardSchema } from '../values/schema.ts'
+import { type EnvOption, placeVariables, type Variable, variablesOf } from './environment.ts'
+import type { MergedSources, Origin } from './merged-sources.ts'
 
 export interface Naming {
   readonly schema: StandardSchema<unknown>

@@ -1,14 +1,14 @@
 /** Which values of the tree have no effect on settings, for the operator who changes them. No finding has a value. */
-import type { SchemaIssue } from '../../model/errors.js'
-import { stringifyWith } from '../../model/json-form.js'
-import type { Finding } from '../../model/messages/consumers.js'
-import { isSameValue } from '../values/frozen.js'
-import type { StandardSchema } from '../values/schema.js'
-import { placeVariables } from './environment.js'
-import { isAlike } from './list-items.js'
-import { isUsed, type MergedSources, type Origin } from './merged-sources.js'
-import { isChangedNumber } from './readings.js'
-import { type Secrets, textsOf } from './secrets.js'
+import type { SchemaIssue } from '../../model/errors.ts'
+import { stringifyWith } from '../../model/json-form.ts'
+import type { Finding } from '../../model/messages/consumers.ts'
+import { isSameValue } from '../values/frozen.ts'
+import type { StandardSchema } from '../values/schema.ts'
+import { placeVariables } from './environment.ts'
+import { isAlike } from './list-items.ts'
+import { isUsed, type MergedSources, type Origin } from './merged-sources.ts'
+import { isChangedNumber } from './readings.ts'
+import { type Secrets, textsOf } from './secrets.ts'
 
 interface Context {
   /** The znode of the settings. */

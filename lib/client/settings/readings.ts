@@ -2,7 +2,7 @@
  * What a text of the tree or the environment can mean: itself, JSON, a boolean or a bigint.
  * A number that JavaScript would change stays text, also within an array or object.
  */
-import { fidelityOf } from '../../model/exact-number.js'
+import { fidelityOf } from '../../model/exact-number.ts'
 
 const BOOLEANS = new Map([
   ...['true', '1', 'yes', 'on'].map(word => [word, true] as const),

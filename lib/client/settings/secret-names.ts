@@ -1,10 +1,10 @@
 /** Checks the option `secrets`, because a misspelt name would hide nothing. */
-import { nearest } from '../../platform/nearest.js'
-import { badArguments } from '../values/client-options.js'
-import type { StandardSchema } from '../values/schema.js'
-import { lettersOf, placeVariables } from './environment.js'
-import { isUsed, type MergedSources } from './merged-sources.js'
-import type { Secrets } from './secrets.js'
+import { nearest } from '../../platform/nearest.ts'
+import { badArguments } from '../values/client-options.ts'
+import type { StandardSchema } from '../values/schema.ts'
+import { lettersOf, placeVariables } from './environment.ts'
+import { isUsed, type MergedSources } from './merged-sources.ts'
+import type { Secrets } from './secrets.ts'
 
 /**
  * Returns the names that match no setting now, but may later: a schema may be a union, or take any name.

@@ -4,8 +4,8 @@
  * - A secret's name covers everything below it. A name inside an array covers the whole array.
  * - Some schema libraries quote the value in a message. A message that contains a prefix of a secret is replaced.
  */
-import type { SchemaIssue } from '../../model/errors.js'
-import type { MergedSources } from './merged-sources.js'
+import type { SchemaIssue } from '../../model/errors.ts'
+import type { MergedSources } from './merged-sources.ts'
 
 export const HIDDEN = '[secret]'
 /** Only a prefix is compared, because a message may truncate the value. */

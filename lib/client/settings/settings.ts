@@ -1,15 +1,15 @@
 /** Typed settings. `settings` loads its implementation on the first call. */
 
-import { loadOnce } from '../../platform/descriptors.js'
-import type { Client } from '../client.js'
-import type { StandardSchema } from '../values/schema.js'
-import type { Settings } from './live-settings.js'
-import type { SettingsOptions } from './open-settings.js'
+import { loadOnce } from '../../platform/descriptors.ts'
+import type { Client } from '../client.ts'
+import type { StandardSchema } from '../values/schema.ts'
+import type { Settings } from './live-settings.ts'
+import type { SettingsOptions } from './open-settings.ts'
 
 export type { SettingsOptions }
 
 /** Cached, because a second import may take real time, during which virtual time would advance. */
-export const loadSettings = loadOnce(() => import('./open-settings.js'))
+export const loadSettings = loadOnce(() => import('./open-settings.ts'))
 
 /** A deep partial of the settings. */
 export type Defaults<T> = T extends readonly unknown[]

@@ -4,13 +4,13 @@
  * A Standard Schema does not list its types, and one with a coercion or a fallback accepts any text. So the schema
  * validates the readings of a text, and its results decide.
  */
-import type { KeyType, TypedText } from '../../model/messages/consumers.js'
-import { isPlainObject, isSameValue } from '../values/frozen.js'
-import type { StandardSchema } from '../values/schema.js'
-import { placeVariables } from './environment.js'
-import { isUsed, type MergedSources, valueAt } from './merged-sources.js'
-import { bareBoolean, readingsOf, typeNameOf } from './readings.js'
-import { validateMerged } from './validation.js'
+import type { KeyType, TypedText } from '../../model/messages/consumers.ts'
+import { isPlainObject, isSameValue } from '../values/frozen.ts'
+import type { StandardSchema } from '../values/schema.ts'
+import { placeVariables } from './environment.ts'
+import { isUsed, type MergedSources, valueAt } from './merged-sources.ts'
+import { bareBoolean, readingsOf, typeNameOf } from './readings.ts'
+import { validateMerged } from './validation.ts'
 
 interface Context {
   readonly schema: StandardSchema<unknown>

@@ -7,16 +7,16 @@
  * - The codec never throws. It returns a validation error that quotes no data, because they may be secret.
  */
 
-import type { SchemaIssue } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
-import { type Codec, json, text } from '../values/codec.js'
-import { withoutMarked } from '../values/default-marks.js'
-import { isPlainObject } from '../values/frozen.js'
-import { withoutSchema } from '../values/schema.js'
-import { isEnvFile, isYamlFile, type Naming, putEnvFile } from './file-znodes.js'
-import type { MergedSources, Origin } from './merged-sources.js'
-import { jsonReading } from './readings.js'
+import type { SchemaIssue } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { MirrorSnapshot } from '../mirror/mirror-snapshot.ts'
+import { type Codec, json, text } from '../values/codec.ts'
+import { withoutMarked } from '../values/default-marks.ts'
+import { isPlainObject } from '../values/frozen.ts'
+import { withoutSchema } from '../values/schema.ts'
+import { isEnvFile, isYamlFile, type Naming, putEnvFile } from './file-znodes.ts'
+import type { MergedSources, Origin } from './merged-sources.ts'
+import { jsonReading } from './readings.ts'
 
 /** The decoded content of a znode with the text that it was read from, or a validation error. */
 export type Content =

@@ -2,15 +2,15 @@
  * The settings in use, and the next ones after a znode has got another value.
  * Without a schema, that value is merged and checked only with the defaults and the znodes above it.
  */
-import type { Consumer, Finding } from '../../model/messages/consumers.js'
-import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
-import { deepFreeze, withSameParts } from '../values/frozen.js'
-import { type Sources, typingDefaults } from './answers.js'
-import { lettersOf } from './environment.js'
-import { mistypedLists, overrides, unusedKeys } from './findings.js'
-import { DEPTH_MAX, fieldOf, isUsed, MergedSources, valueAt } from './merged-sources.js'
-import { type Content, putTree } from './tree-source.js'
-import { validateMerged } from './validation.js'
+import type { Consumer, Finding } from '../../model/messages/consumers.ts'
+import type { MirrorSnapshot } from '../mirror/mirror-snapshot.ts'
+import { deepFreeze, withSameParts } from '../values/frozen.ts'
+import { type Sources, typingDefaults } from './answers.ts'
+import { lettersOf } from './environment.ts'
+import { mistypedLists, overrides, unusedKeys } from './findings.ts'
+import { DEPTH_MAX, fieldOf, isUsed, MergedSources, valueAt } from './merged-sources.ts'
+import { type Content, putTree } from './tree-source.ts'
+import { validateMerged } from './validation.ts'
 
 export interface Valid<T> {
   readonly value: T

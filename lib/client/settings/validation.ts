@@ -5,11 +5,11 @@
  * - A coercion accepts readings that it then gets wrong. A Standard Schema does not list its types, so a value that
  *   only a coercion would accept reveals one.
  */
-import type { SchemaIssue } from '../../model/errors.js'
-import { isSameValue } from '../values/frozen.js'
-import { type StandardSchema, validate } from '../values/schema.js'
-import { isUsed, type Leaf, type MergedSources, valueAt } from './merged-sources.js'
-import { isFalseWord } from './readings.js'
+import type { SchemaIssue } from '../../model/errors.ts'
+import { isSameValue } from '../values/frozen.ts'
+import { type StandardSchema, validate } from '../values/schema.ts'
+import { isUsed, type Leaf, type MergedSources, valueAt } from './merged-sources.ts'
+import { isFalseWord } from './readings.ts'
 
 type Part = readonly [path: readonly string[], leaf: Leaf]
 type Result<T> = ReturnType<typeof validate<T>>

@@ -1,6 +1,6 @@
 /** Lets a short-lived process finish the upkeep of a map, which no call of the application awaits. */
-import { waitFor } from '../../platform/waits.js'
-import type { ClientInternals } from '../session/client-internals.js'
+import { waitFor } from '../../platform/waits.ts'
+import type { ClientInternals } from '../session/client-internals.ts'
 
 const DELAY_MS_MAX = 1000
 

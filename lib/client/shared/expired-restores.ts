@@ -1,13 +1,13 @@
 /** A restore from the history gives each znode a new `mtime`. So it leaves out what a map's `ttl` has ended. */
-import { ZooKeeperError } from '../../model/errors.js'
-import { nameOf, parentOf } from '../../model/tree/path.js'
-import { zxidToBigint } from '../../model/zxid.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Requests } from '../calls/requests.js'
-import type { ZnodeDifference } from '../channel/znode-history.js'
-import { except } from '../session/reply-error.js'
-import type { CallScope } from '../session/session-types.js'
-import { isEntry, recordedTtl, ttlPath } from './recorded-ttl.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { nameOf, parentOf } from '../../model/tree/path.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Requests } from '../calls/requests.ts'
+import type { ZnodeDifference } from '../channel/znode-history.ts'
+import { except } from '../session/reply-error.ts'
+import type { CallScope } from '../session/session-types.ts'
+import { isEntry, recordedTtl, ttlPath } from './recorded-ttl.ts'
 
 /** An expired entry that is missing, and has children to restore, returns without data. */
 export async function withoutExpired(

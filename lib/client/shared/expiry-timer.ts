@@ -4,9 +4,9 @@
  * - Keys are grouped by slots of time, so the cost of a check depends only on the keys that are due.
  * - The wall clock may step, so it is polled. After a step back, expired entries may count again.
  */
-import type { ClientClock } from '../../platform/clock.js'
-import { scheduleCheck } from '../../platform/waits.js'
-import { type ExpiryRule, NEVER } from './expiry-rule.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import { scheduleCheck } from '../../platform/waits.ts'
+import { type ExpiryRule, NEVER } from './expiry-rule.ts'
 
 const SLOT_MS = 150
 /** After a gap of more slots, all keys are checked. */

@@ -4,8 +4,8 @@
  * - Data are written before they are seen, and their age is on the monotonic clock. So no lifetime ends early, even if
  *   it is the clock of this process that is behind, and is set later.
  */
-import type { Clock } from '../../platform/clock.js'
-import type { Stat } from '../values/stat.js'
+import type { Clock } from '../../platform/clock.ts'
+import type { Stat } from '../values/stat.ts'
 
 /** Clocks that differ by less count as equal. */
 const AHEAD_MS_MAX = 5000

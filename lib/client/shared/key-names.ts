@@ -1,5 +1,5 @@
 /** The name of the znode for a key of a shared map. docs/internals/format.md "Shared values and maps". */
-import { badArguments } from '../values/client-options.js'
+import { badArguments } from '../values/client-options.ts'
 
 /** In UTF-16 code units, as `length` counts. */
 const KEY_LENGTH_MAX = 1024

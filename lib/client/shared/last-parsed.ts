@@ -1,6 +1,6 @@
 /** The check of a write and the next update get the same JSON, so a large value is parsed only once. */
-import { json } from '../values/codec.js'
-import type { Codecs } from '../values/form.js'
+import { json } from '../values/codec.ts'
+import type { Codecs } from '../values/form.ts'
 
 export const LARGE_BYTES = 1024
 

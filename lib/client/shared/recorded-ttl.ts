@@ -4,10 +4,10 @@
  * - It lies outside of the map, so that no reader of the map or of a subtree around it sees it.
  * - It holds for one life of the map's znode. So other znodes that later take that path do not expire.
  */
-import { hashOfPath } from '../../model/tree/ticket-paths.js'
-import { chrootOf } from '../session/client-internals.js'
-import { Chroot } from '../values/chroot.js'
-import { keyOfName } from './key-names.js'
+import { hashOfPath } from '../../model/tree/ticket-paths.ts'
+import { chrootOf } from '../session/client-internals.ts'
+import { Chroot } from '../values/chroot.ts'
+import { keyOfName } from './key-names.ts'
 
 export const TTL_PATHS = '/zookeeper/vivarium-ttl-'
 

@@ -1,8 +1,8 @@
 /** What a shared value and a shared map have in common: the state and the lifetime of their mirror. */
 import type { Observable } from 'rxjs'
-import type { ZooKeeperError } from '../../model/errors.js'
-import type { Mirror, MirrorState } from '../mirror/mirror.js'
-import type { ZnodeWriter } from './znode-writer.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import type { Mirror, MirrorState } from '../mirror/mirror.ts'
+import type { ZnodeWriter } from './znode-writer.ts'
 
 /** The members that `SharedValue` and `SharedMap` both have. */
 export class SharedZnodes implements AsyncDisposable {

@@ -4,19 +4,19 @@
  * - The record follows the options of the last writer. A map without `ttl` removes it.
  * - It is a TTL znode that writers renew, so that a deleted map leaves nothing for good.
  */
-import type { ZooKeeperError } from '../../model/errors.js'
-import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { TTL_MAX_MS } from '../../model/tree/znode.js'
-import type { Clock } from '../../platform/clock.js'
-import { withoutStoreWait } from '../calls/recipe-calls.js'
-import { isTransient } from '../channel/retry.js'
-import type { Client } from '../client.js'
-import type { Mirror } from '../mirror/mirror.js'
-import { type ClientInternals, internalsOf } from '../session/client-internals.js'
-import { except } from '../session/reply-error.js'
-import { raw } from '../values/codec.js'
-import { beforeClose } from './before-close.js'
-import { recordedTtl, recordOf, ttlPathFor } from './recorded-ttl.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import { TTL_MAX_MS } from '../../model/tree/znode.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { withoutStoreWait } from '../calls/recipe-calls.ts'
+import { isTransient } from '../channel/retry.ts'
+import type { Client } from '../client.ts'
+import type { Mirror } from '../mirror/mirror.ts'
+import { type ClientInternals, internalsOf } from '../session/client-internals.ts'
+import { except } from '../session/reply-error.ts'
+import { raw } from '../values/codec.ts'
+import { beforeClose } from './before-close.ts'
+import { recordedTtl, recordOf, ttlPathFor } from './recorded-ttl.ts'
 
 const RENEWAL_MS = 86_400_000
 /** A record outlasts the last entry by about this time, for an undo and for entries that no sweep has deleted. */

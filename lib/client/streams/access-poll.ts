@@ -5,11 +5,11 @@
  * - It compares the version of the ACL, so it also notices one that was changed and restored between two polls.
  * - A client with all rights does not poll. Any other polls at most ten times a second, for all its streams together.
  */
-import type { Response } from '../../model/messages/response.js'
-import type { Stat } from '../../model/tree/znode.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { Session } from '../session/session.js'
+import type { Response } from '../../model/messages/response.ts'
+import type { Stat } from '../../model/tree/znode.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { Session } from '../session/session.ts'
 
 const READABLE_POLL_MS = 10_000
 const HIDDEN_POLL_MS = 2000

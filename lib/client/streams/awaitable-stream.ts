@@ -7,8 +7,8 @@
  * - All other subscribers see an ordinary observable.
  */
 import type { Observable, Subscriber, Subscription } from 'rxjs'
-import type { ZooKeeperError } from '../../model/errors.js'
-import { rxjs } from './rxjs.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { rxjs } from './rxjs.ts'
 
 type End = () => ZooKeeperError | undefined
 type StreamClass = new <T>(source: Observable<T>, end: End) => Observable<T>

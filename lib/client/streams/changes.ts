@@ -6,19 +6,19 @@
  * - Data that do not decode are reported with their change, and do not end the feed.
  */
 
-import type { ZooKeeperError } from '../../model/errors.js'
-import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.js'
-import type { Channel } from '../channel/channel.js'
-import type { CommittedChange, CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
-import type { Session } from '../session/session.js'
-import type { Chroot } from '../values/chroot.js'
-import { badArguments } from '../values/client-options.js'
-import { bindCodec, type Codec, raw, tryDecode } from '../values/codec.js'
-import { type Stat, toStat } from '../values/stat.js'
-import type { StreamSink } from './observe.js'
-import { invalidToken, type Position, ResumeTokens } from './resume-token.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.ts'
+import type { Channel } from '../channel/channel.ts'
+import type { CommittedChange, CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.ts'
+import type { Session } from '../session/session.ts'
+import type { Chroot } from '../values/chroot.ts'
+import { badArguments } from '../values/client-options.ts'
+import { bindCodec, type Codec, raw, tryDecode } from '../values/codec.ts'
+import { type Stat, toStat } from '../values/stat.ts'
+import type { StreamSink } from './observe.ts'
+import { invalidToken, type Position, ResumeTokens } from './resume-token.ts'
 
 /** Options of `changes$`. */
 export interface ChangesOptions {

@@ -2,14 +2,14 @@
  * Reports once that a znode is gone. Unlike `exists$`, it needs no read after the event.
  * A peer in this process adds the znode's siblings to that event, so the next waiter for a lock needs no other read.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { sessionIdToBigint } from '../../model/ids.js'
-import type { Response } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { replyError } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import { ConflatedRead } from './observe.js'
-import type { Watches, WatchObserver } from './watches.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { sessionIdToBigint } from '../../model/ids.ts'
+import type { Response } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { replyError } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import { ConflatedRead } from './observe.ts'
+import type { Watches, WatchObserver } from './watches.ts'
 
 /** No method is called synchronously. */
 export interface DeletionSink {

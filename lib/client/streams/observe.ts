@@ -9,20 +9,20 @@
  * - A stream ends by unsubscribe, `close()` or a typed error.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { LookUpRequest } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { compareZxid, isAfter, type Zxid } from '../../model/zxid.js'
-import { isTransient } from '../channel/retry.js'
-import type { HeldSession } from '../session/client-internals.js'
-import { replyError } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import { RetryTimer } from '../session/session-timers.js'
-import { AccessPoll, isNoAuth } from './access-poll.js'
-import type { ReplicaRead } from './replica-fallback.js'
-import type { StateSink, StateSource } from './shared-state.js'
-import type { WatchObserver } from './watches.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { LookUpRequest } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { compareZxid, isAfter, type Zxid } from '../../model/zxid.ts'
+import { isTransient } from '../channel/retry.ts'
+import type { HeldSession } from '../session/client-internals.ts'
+import { replyError } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import { RetryTimer } from '../session/session-timers.ts'
+import { AccessPoll, isNoAuth } from './access-poll.ts'
+import type { ReplicaRead } from './replica-fallback.ts'
+import type { StateSink, StateSource } from './shared-state.ts'
+import type { WatchObserver } from './watches.ts'
 
 /** A state as a replica reported it. */
 export interface Observed<S> {

@@ -5,12 +5,12 @@
  * - All reads for one state are of one zxid. If the replica moves on between them, they are repeated.
  * - The replica knows no identity from `addAuth`. So its refusal ends no stream, which waits for the session.
  */
-import type { LookUpRequest } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import { above, USUAL_ELECTION_MS } from '../../model/timing.js'
-import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
-import type { Session } from '../session/session.js'
-import type { WatchObserver } from './watches.js'
+import type { LookUpRequest } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import { above, USUAL_ELECTION_MS } from '../../model/timing.ts'
+import { isAfter, sameZxid, type Zxid } from '../../model/zxid.ts'
+import type { Session } from '../session/session.ts'
+import type { WatchObserver } from './watches.ts'
 
 const WAIT_MS = above(1000, USUAL_ELECTION_MS)
 

@@ -7,10 +7,10 @@
  * - If the session has ended, the subscription completes.
  */
 import type { Observable } from 'rxjs'
-import { bindContext } from '../../platform/async-context.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import type { Session } from '../session/session.js'
-import { rxjs } from './rxjs.js'
+import { bindContext } from '../../platform/async-context.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import type { Session } from '../session/session.ts'
+import { rxjs } from './rxjs.ts'
 
 /** How many synchronous resubscriptions of one stream may fail in a row before the back-off begins. */
 const AT_ONCE_MAX = 100

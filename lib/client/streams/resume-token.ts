@@ -4,8 +4,8 @@
  * - A token identifies a transaction by zxid and time, which detects a token from another ensemble.
  * - It is valid only for the path that it was made for. A checksum detects damage.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { type Zxid, zxid } from '../../model/zxid.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { type Zxid, zxid } from '../../model/zxid.ts'
 
 export interface Position {
   readonly zxid: Zxid

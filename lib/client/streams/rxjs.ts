@@ -1,7 +1,7 @@
 /** RxJS has over 200 files, so it loads with the first observable. */
 import type * as Rxjs from 'rxjs'
-import { requirePackage } from '../../model/require-package.js'
-import { currentContext } from '../../platform/async-context.js'
+import { requirePackage } from '../../model/require-package.ts'
+import { currentContext } from '../../platform/async-context.ts'
 
 let loaded: typeof Rxjs | undefined
 

@@ -6,8 +6,8 @@
  * - A subscriber causes no read of its own.
  */
 import type { Observable, Subscriber } from 'rxjs'
-import type { ZooKeeperError } from '../../model/errors.js'
-import { rxjs } from './rxjs.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { rxjs } from './rxjs.ts'
 
 /** Receives the states that a source reads. A subscriber is "waiting" until it has its first state. */
 export interface StateSink<V> {

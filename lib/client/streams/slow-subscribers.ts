@@ -7,8 +7,8 @@
  * - Importing this file loads no RxJS.
  */
 import type { Observable, Subscription } from 'rxjs'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/waits.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { onAbort } from '../../platform/waits.ts'
 
 /**
  * What a reader gets of the values that arrive while it is busy.

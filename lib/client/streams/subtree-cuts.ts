@@ -10,13 +10,13 @@
  *   proportion to the changes, so the cost of a write does not grow with the size of the subtree.
  */
 
-import type { MultiReadRequest, ReadStep } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import { joinPath } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.js'
-import type { ChannelEvent } from '../channel/channel.js'
-import type { FollowedZnode } from '../channel/subtree-feed.js'
+import type { MultiReadRequest, ReadStep } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { ChannelEvent } from '../channel/channel.ts'
+import type { FollowedZnode } from '../channel/subtree-feed.ts'
 
 export const IN_FLIGHT_MAX = 256
 const TOGETHER_MAX = 1000

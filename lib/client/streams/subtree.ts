@@ -8,22 +8,22 @@
  * - After a poll has found a new ACL of the root, unreadable znodes keep their data, and the states are stale (W22).
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { MultiReadRequest, ReadStep } from '../../model/messages/request.js'
-import { errorResponse, type Response } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { isTransient } from '../channel/retry.js'
-import type { FollowedZnode } from '../channel/subtree-feed.js'
-import { replyError } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import { RetryTimer } from '../session/session-timers.js'
-import { AccessPoll } from './access-poll.js'
-import type { Observed } from './observe.js'
-import type { ReplicaRead } from './replica-fallback.js'
-import type { StateSink, StateSource } from './shared-state.js'
-import { IN_FLIGHT_MAX, SubtreeCuts } from './subtree-cuts.js'
-import type { WatchObserver } from './watches.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { MultiReadRequest, ReadStep } from '../../model/messages/request.ts'
+import { errorResponse, type Response } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import { isTransient } from '../channel/retry.ts'
+import type { FollowedZnode } from '../channel/subtree-feed.ts'
+import { replyError } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import { RetryTimer } from '../session/session-timers.ts'
+import { AccessPoll } from './access-poll.ts'
+import type { Observed } from './observe.ts'
+import type { ReplicaRead } from './replica-fallback.ts'
+import type { StateSink, StateSource } from './shared-state.ts'
+import { IN_FLIGHT_MAX, SubtreeCuts } from './subtree-cuts.ts'
+import type { WatchObserver } from './watches.ts'
 
 /** The stream's own map, which the next state changes. A subscriber must copy it before it returns. */
 export type SubtreeEntries = ReadonlyMap<string, FollowedZnode>

@@ -9,18 +9,18 @@
  * ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
  */
 
-import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
-import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { parentOf } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import type { Zxid } from '../../model/zxid.js'
-import { isTransient } from '../channel/retry.js'
-import { replyError } from '../session/reply-error.js'
-import type { Session } from '../session/session.js'
-import { RetryTimer } from '../session/session-timers.js'
-import type { SessionListener } from '../session/session-types.js'
+import type { ErrorCode, ZooKeeperError } from '../../model/errors.ts'
+import { QUESTION_PATHS } from '../../model/messages/peer-paths.ts'
+import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import { isTransient } from '../channel/retry.ts'
+import { replyError } from '../session/reply-error.ts'
+import type { Session } from '../session/session.ts'
+import { RetryTimer } from '../session/session-timers.ts'
+import type { SessionListener } from '../session/session-types.ts'
 
 /** The methods must not throw. */
 export interface WatchObserver {

@@ -3,11 +3,11 @@
  * All errors in a client's options are reported in one BAD_OPTIONS. An error in a call's options is BAD_ARGUMENTS.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { isAcl, isIdentities, isInt32 } from '../../model/messages/request-check.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
-import type { Acl, Identities } from '../../model/tree/acl.js'
-import { validatePath } from '../../model/tree/path.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isAcl, isIdentities, isInt32 } from '../../model/messages/request-check.ts'
+import { TIMER_MS_MAX } from '../../model/timing.ts'
+import type { Acl, Identities } from '../../model/tree/acl.ts'
+import { validatePath } from '../../model/tree/path.ts'
 import {
   abortSignal,
   type Checks,
@@ -19,8 +19,8 @@ import {
   throwIfAny,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import { type Codec, raw } from './codec.js'
+} from '../../platform/option-checks.ts'
+import { type Codec, raw } from './codec.ts'
 
 /** Options of `peer.client`. */
 export interface ClientOptions<T = Uint8Array> {

@@ -2,10 +2,10 @@
  * The marks that release 0.12 has stored on the defaults of a schema: white space before the name of a field.
  * No write adds one. Settings skip a marked field, and a field keeps its mark until its value changes.
  */
-import { text } from './codec.js'
-import { isSame, partOf } from './differences.js'
-import { isPlainObject } from './frozen.js'
-import type { Path } from './merge.js'
+import { text } from './codec.ts'
+import { isSame, partOf } from './differences.ts'
+import { isPlainObject } from './frozen.ts'
+import type { Path } from './merge.ts'
 
 const MARK = '\t \t'
 const MARKED_NAME = /(?<=[{,])\t \t"/g

@@ -1,6 +1,6 @@
 /** Shows which fields a schema asks for, by letting it read its input through proxies. */
-import { partOf, tagOf } from './differences.js'
-import { isPlainObject } from './frozen.js'
+import { partOf, tagOf } from './differences.ts'
+import { isPlainObject } from './frozen.ts'
 
 /** What a schema does with one object of its input. */
 export interface Uses {

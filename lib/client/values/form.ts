@@ -2,12 +2,12 @@
  * A value on its way to being stored, and the trials that show what a schema does with its parts. A schema has no
  * interface but `validate`, so a trial changes some parts, reads the whole value again, and compares the output.
  */
-import { hasCode } from '../../model/errors.js'
-import { type Codec, invalidData } from './codec.js'
-import { isInstance, isObject, isSame, keysOf, partOf, setPart, tagOf, textOf } from './differences.js'
-import { fieldUses, type Uses } from './field-uses.js'
-import { orderOf } from './item-order.js'
-import { groupBy, type Merged, type Path } from './merge.js'
+import { hasCode } from '../../model/errors.ts'
+import { type Codec, invalidData } from './codec.ts'
+import { isInstance, isObject, isSame, keysOf, partOf, setPart, tagOf, textOf } from './differences.ts'
+import { fieldUses, type Uses } from './field-uses.ts'
+import { orderOf } from './item-order.ts'
+import { groupBy, type Merged, type Path } from './merge.ts'
 
 /** A codec with a schema, and the codec of its stored form. */
 export interface Codecs {

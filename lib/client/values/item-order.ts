@@ -1,5 +1,5 @@
 /** Finds the input of each item in a list that a schema has sorted or filtered. The read-back checks the result. */
-import { isObject, keysOf, partOf, textOf } from './differences.js'
+import { isObject, keysOf, partOf, textOf } from './differences.ts'
 
 /** For each item of `output`, its index in `input`. Undefined if the lengths differ, and no pairs are found. */
 export function orderOf(input: readonly unknown[], output: readonly unknown[]): number[] | undefined {

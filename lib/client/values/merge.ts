@@ -5,9 +5,9 @@
  * - An object is a former one if it is that object, is in its field, or has its `id` or its content.
  * - If that does not tell where a hidden part belongs, the change is refused.
  */
-import { invalidData } from './codec.js'
-import { isInstance, isMap, isObject, isSame, keysOf, partOf, setPart, tagOf, textOf } from './differences.js'
-import { orderOf } from './item-order.js'
+import { invalidData } from './codec.ts'
+import { isInstance, isMap, isObject, isSame, keysOf, partOf, setPart, tagOf, textOf } from './differences.ts'
+import { orderOf } from './item-order.ts'
 
 const HIDDEN =
   'this change could lose or mix up stored items or fields that the schema hides. Change or move the objects ' +

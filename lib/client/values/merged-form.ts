@@ -1,9 +1,9 @@
 /** Checks that readers get what an update has made, after its merge with the stored value. It refuses anything else. */
-import { isObject, isSame, keysOf, partOf, tagOf, textOf } from './differences.js'
-import { type Form, groupsOf, isData, type Mismatch, refusal, type Stored, TRIED_NAMES_MAX } from './form.js'
-import { copyOutput } from './frozen.js'
-import type { Merged } from './merge.js'
-import { settle } from './settled-form.js'
+import { isObject, isSame, keysOf, partOf, tagOf, textOf } from './differences.ts'
+import { type Form, groupsOf, isData, type Mismatch, refusal, type Stored, TRIED_NAMES_MAX } from './form.ts'
+import { copyOutput } from './frozen.ts'
+import type { Merged } from './merge.ts'
+import { settle } from './settled-form.ts'
 
 const MISREAD =
   'readers would not get this change, because the schema converts, strips or restores it. See makeCodec, or use set ' +

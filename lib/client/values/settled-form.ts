@@ -1,7 +1,7 @@
 /** Replaces the parts of a form by the schema's output, and refuses a part that the schema would convert again. */
-import { isObject, isSame, partOf, tagOf } from './differences.js'
-import { type Form, groupsOf, isData, type Mismatch, refusal, type Stored } from './form.js'
-import { dropUnread } from './unread-fields.js'
+import { isObject, isSame, partOf, tagOf } from './differences.ts'
+import { type Form, groupsOf, isData, type Mismatch, refusal, type Stored } from './form.ts'
+import { dropUnread } from './unread-fields.ts'
 
 const CONVERTS = 'the schema would convert this value again when it is read. Convert in a codec: see makeCodec'
 const UNSTORED_DATE = 'this default is a Date, which the schema refuses once it is stored. Use z.coerce.date(), or cbor'

@@ -2,10 +2,10 @@
  * A znode's Stat for applications. Zxids and the owner are bigints, and 0n means no owner.
  * ZooKeeper: the Stat record. model/tree/znode.ts has the replica's own form.
  */
-import { sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import type { Stat as ModelStat } from '../../model/tree/znode.js'
-import { zxidToBigint } from '../../model/zxid.js'
+import { sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import type { Stat as ModelStat } from '../../model/tree/znode.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
 
 /**
  * The metadata of a znode. `JSON.stringify` writes its bigints as decimal strings.

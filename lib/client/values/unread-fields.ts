@@ -1,9 +1,9 @@
 /** Finds the fields of its input that a schema does not read. Its output may not show that, as with private fields. */
-import type { ZooKeeperError } from '../../model/errors.js'
-import { keysOf, partOf, tagOf } from './differences.js'
-import { fieldUses, type Uses } from './field-uses.js'
-import { type Form, isData, type Mismatch, NONSENSE, refusal } from './form.js'
-import { groupBy } from './merge.js'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { keysOf, partOf, tagOf } from './differences.ts'
+import { fieldUses, type Uses } from './field-uses.ts'
+import { type Form, isData, type Mismatch, NONSENSE, refusal } from './form.ts'
+import { groupBy } from './merge.ts'
 
 const UNREAD = 'the schema does not read this field, but its class may keep it. Leave it out, or declare it'
 const OF_OTHER_CASE =

@@ -4,9 +4,9 @@
  * - While all voters look for a leader, one of them has every committed write. It then backs no worse candidate than
  *   the best of them. So an ensemble whose directories were all copied starts.
  */
-import type { PeerId } from '../../model/ids.js'
-import type { HeardNotifications } from './heard-notifications.js'
-import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { HeardNotifications } from './heard-notifications.ts'
+import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.ts'
 
 /** For the log and `health()`. */
 export const COPY_WAITS =

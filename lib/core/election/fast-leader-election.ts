@@ -9,15 +9,15 @@
  * ZooKeeper: FastLeaderElection.lookForLeader.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import type { FormerVoterSets } from '../../model/messages/log-summary.js'
-import type { Notification } from '../../model/messages/messages.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import { isQuorumInEach } from '../quorum/list-change.js'
-import type { Quorum } from '../quorum/quorum.js'
-import type { DiskState } from './first-start.js'
-import { LeaderSearch } from './leader-search.js'
-import { BallotBox, hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { FormerVoterSets } from '../../model/messages/log-summary.ts'
+import type { Notification } from '../../model/messages/messages.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import { isQuorumInEach } from '../quorum/list-change.ts'
+import type { Quorum } from '../quorum/quorum.ts'
+import type { DiskState } from './first-start.ts'
+import { LeaderSearch } from './leader-search.ts'
+import { BallotBox, hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.ts'
 
 interface ElectionPeers {
   /** To every linked member. */

@@ -4,10 +4,10 @@
  * them and they seldom change.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import type { Notification } from '../../model/messages/messages.js'
-import { type DiskState, type VoterStates, waitsForFirstStart } from './first-start.js'
-import { isDamaged } from './vote.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { Notification } from '../../model/messages/messages.ts'
+import { type DiskState, type VoterStates, waitsForFirstStart } from './first-start.ts'
+import { isDamaged } from './vote.ts'
 
 export class HeardNotifications {
   readonly #self: PeerId

@@ -1,5 +1,5 @@
 /** When the search for a leader has stalled, so that voters ask for votes directly (core/election/campaign.ts). */
-import type { ProtocolOptions } from '../protocol-options.js'
+import type { ProtocolOptions } from '../protocol-options.ts'
 
 /** An election among fully linked voters is over within this time. */
 export function stalledAfterMs({ finalizeWaitMs }: ProtocolOptions): number {

@@ -4,12 +4,12 @@
  * wins, then the higher zxid, then the larger id. ZooKeeper: totalOrderPredicate.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import type { VoterSet } from '../../model/members/ensemble-config.js'
-import type { FormerVoterSets } from '../../model/messages/log-summary.js'
-import type { Notification } from '../../model/messages/messages.js'
-import { compareZxid, sameZxid, type Zxid } from '../../model/zxid.js'
-import { type Quorum, quorumInEach } from '../quorum/quorum.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { VoterSet } from '../../model/members/ensemble-config.ts'
+import type { FormerVoterSets } from '../../model/messages/log-summary.ts'
+import type { Notification } from '../../model/messages/messages.ts'
+import { compareZxid, sameZxid, type Zxid } from '../../model/zxid.ts'
+import { type Quorum, quorumInEach } from '../quorum/quorum.ts'
 
 export interface Vote {
   readonly leader: PeerId

@@ -3,8 +3,8 @@
  * quorum that this one has heard, and the other voters may need this one.
  */
 
-import { stalledAfterMs } from '../election/leader-search.js'
-import type { ProtocolOptions } from '../protocol-options.js'
+import { stalledAfterMs } from '../election/leader-search.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
 
 /** On a slow network, the votes reach the candidate later. */
 const ROUND_TRIPS = 5

@@ -8,9 +8,9 @@
  *   The first one proves little, since the next leader may have no pauses. One that has restarted proves nothing.
  * - A member that leaves waits longer. A needless election would take the time in which its vote must move.
  */
-import type { PeerId } from '../../model/ids.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import { DecayingTime } from '../zab/decaying-time.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import { DecayingTime } from '../zab/decaying-time.ts'
 
 type Timing = Pick<ProtocolOptions, 'probeTimeoutMs' | 'tickMs' | 'initLimitTicks' | 'syncLimitTicks'>
 

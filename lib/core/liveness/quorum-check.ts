@@ -4,11 +4,11 @@
  * - The suspicion ends nothing by itself. The leader and its followers give up only for a voter that needs a leader.
  * - The silence must show twice, `probeTimeoutMs` apart. So a leader that was paused first reads its links.
  */
-import type { PeerId } from '../../model/ids.js'
-import { stalledAfterMs } from '../election/leader-search.js'
-import type { Leadership } from '../zab/leadership.js'
-import type { LearnerProgress } from '../zab/learner-progress.js'
-import type { DetectorDependencies } from './failure-detector.js'
+import type { PeerId } from '../../model/ids.ts'
+import { stalledAfterMs } from '../election/leader-search.ts'
+import type { Leadership } from '../zab/leadership.ts'
+import type { LearnerProgress } from '../zab/learner-progress.ts'
+import type { DetectorDependencies } from './failure-detector.ts'
 
 /** A busy leader checks this often in a tick. An idle one checks with each heartbeat. */
 const CHECKS_PER_TICK = 8

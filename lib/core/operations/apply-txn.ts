@@ -5,14 +5,14 @@
  * - Counters never go back (Z27).
  */
 
-import type { SessionId } from '../../model/ids.js'
-import type { WriteRequest } from '../../model/messages/request.js'
-import { errorResponse, type Response } from '../../model/messages/response.js'
-import type { Proposal, Txn } from '../../model/messages/txn.js'
-import type { TreeChange } from '../../model/messages/watch-event.js'
-import type { Replica } from '../replica.js'
-import type { AppliedOperation, ApplyContext } from './operation.js'
-import { operations } from './operations.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { WriteRequest } from '../../model/messages/request.ts'
+import { errorResponse, type Response } from '../../model/messages/response.ts'
+import type { Proposal, Txn } from '../../model/messages/txn.ts'
+import type { TreeChange } from '../../model/messages/watch-event.ts'
+import type { Replica } from '../replica.ts'
+import type { AppliedOperation, ApplyContext } from './operation.ts'
+import { operations } from './operations.ts'
 
 export interface Applied {
   readonly response: Response

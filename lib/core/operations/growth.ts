@@ -2,10 +2,10 @@
  * The requests that a peer refuses while its memory is nearly full (D12). Locks, elections and groups need none
  * of them, and neither does the consumer of a queue.
  */
-import type { Request } from '../../model/messages/request.js'
-import { sessionOf } from '../../model/tree/znode.js'
-import { DATA_AS_STRING_MAX } from '../../model/tree/znode-data.js'
-import type { DataTree } from '../tree/data-tree.js'
+import type { Request } from '../../model/messages/request.ts'
+import { sessionOf } from '../../model/tree/znode.ts'
+import { DATA_AS_STRING_MAX } from '../../model/tree/znode-data.ts'
+import type { DataTree } from '../tree/data-tree.ts'
 
 type Tree = Pick<DataTree, 'get' | 'has'>
 

@@ -2,8 +2,8 @@
  * Every operation by the kind of its request. The type is exhaustive: a new kind does not compile until it is listed.
  * The pipeline routes requests by `isRead`.
  */
-import type { MultiStep, ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
-import type { StepTxn, Txn } from '../../model/messages/txn.js'
+import type { MultiStep, ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.ts'
+import type { StepTxn, Txn } from '../../model/messages/txn.ts'
 import type {
   Answer,
   AppliedOperation,
@@ -11,33 +11,33 @@ import type {
   ReadContext,
   ReadOperation,
   WriteOperation,
-} from './operation.js'
-import { addWatch } from './reads/add-watch.js'
-import { authenticated } from './reads/authenticated.js'
-import { checkWatches } from './reads/check-watches.js'
-import { countDescendants } from './reads/count-descendants.js'
-import { exists } from './reads/exists.js'
-import { getAcl } from './reads/get-acl.js'
-import { getChildren } from './reads/get-children.js'
-import { getData } from './reads/get-data.js'
-import { getEphemerals } from './reads/get-ephemerals.js'
-import { multiRead } from './reads/multi-read.js'
-import { ping } from './reads/ping.js'
-import { removeWatches } from './reads/remove-watches.js'
-import { setWatches } from './reads/set-watches.js'
-import { sync } from './reads/sync.js'
-import { whoAmI } from './reads/who-am-i.js'
-import { check } from './writes/check.js'
-import { closeSession } from './writes/close-session.js'
-import { create } from './writes/create.js'
-import { createSession } from './writes/create-session.js'
-import { deleteOperation } from './writes/delete.js'
-import { invalid } from './writes/invalid.js'
-import { multi } from './writes/multi.js'
-import { reap } from './writes/reap.js'
-import { reconfig } from './writes/reconfig.js'
-import { setAcl } from './writes/set-acl.js'
-import { setData } from './writes/set-data.js'
+} from './operation.ts'
+import { addWatch } from './reads/add-watch.ts'
+import { authenticated } from './reads/authenticated.ts'
+import { checkWatches } from './reads/check-watches.ts'
+import { countDescendants } from './reads/count-descendants.ts'
+import { exists } from './reads/exists.ts'
+import { getAcl } from './reads/get-acl.ts'
+import { getChildren } from './reads/get-children.ts'
+import { getData } from './reads/get-data.ts'
+import { getEphemerals } from './reads/get-ephemerals.ts'
+import { multiRead } from './reads/multi-read.ts'
+import { ping } from './reads/ping.ts'
+import { removeWatches } from './reads/remove-watches.ts'
+import { setWatches } from './reads/set-watches.ts'
+import { sync } from './reads/sync.ts'
+import { whoAmI } from './reads/who-am-i.ts'
+import { check } from './writes/check.ts'
+import { closeSession } from './writes/close-session.ts'
+import { create } from './writes/create.ts'
+import { createSession } from './writes/create-session.ts'
+import { deleteOperation } from './writes/delete.ts'
+import { invalid } from './writes/invalid.ts'
+import { multi } from './writes/multi.ts'
+import { reap } from './writes/reap.ts'
+import { reconfig } from './writes/reconfig.ts'
+import { setAcl } from './writes/set-acl.ts'
+import { setData } from './writes/set-data.ts'
 
 type RequestOf<K extends RequestKind> = Extract<Request, { kind: K }>
 

@@ -2,9 +2,9 @@
  * The live sessions in the leader's pending state: the replicated table, plus the createSession and closeSession txns
  * that are proposed but not applied. Once a closeSession is prepared, later requests of that session fail (S4).
  */
-import type { SessionId } from '../../model/ids.js'
-import { isAtMost, type Zxid } from '../../model/zxid.js'
-import type { SessionTable } from '../session/session-table.js'
+import type { SessionId } from '../../model/ids.ts'
+import { isAtMost, type Zxid } from '../../model/zxid.ts'
+import type { SessionTable } from '../session/session-table.ts'
 
 interface Pending {
   readonly live: boolean

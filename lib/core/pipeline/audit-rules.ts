@@ -5,14 +5,14 @@
  * - with `auditWrites`, every write, successful or failed, and every ephemeral that is deleted with its session
  */
 
-import type { ReplyCode } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import type { ReadRequest, RequestKind, WriteRequest } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import type { Txn } from '../../model/messages/txn.js'
-import type { Identities } from '../../model/tree/acl.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { Audited } from '../effect.js'
+import type { ReplyCode } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import type { ReadRequest, RequestKind, WriteRequest } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import type { Txn } from '../../model/messages/txn.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { Audited } from '../effect.ts'
 
 type Requester = { readonly session: SessionId; readonly identities: Identities }
 type Step = { readonly kind: RequestKind; readonly path?: string }

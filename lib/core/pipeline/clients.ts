@@ -1,13 +1,13 @@
 /** The clients attached to this peer, each with its queue of outstanding requests. Replies are in FIFO order (C2). */
 
-import type { RefusalCode } from '../../model/errors.js'
-import type { ClientId, SessionId } from '../../model/ids.js'
-import type { Request } from '../../model/messages/request.js'
-import { type Identities, joinedIdentities } from '../../model/tree/acl.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { Attachment } from '../input.js'
-import { isRead } from '../operations/operations.js'
-import { InFlightBytes } from './in-flight-bytes.js'
+import type { RefusalCode } from '../../model/errors.ts'
+import type { ClientId, SessionId } from '../../model/ids.ts'
+import type { Request } from '../../model/messages/request.ts'
+import { type Identities, joinedIdentities } from '../../model/tree/acl.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { Attachment } from '../input.ts'
+import { isRead } from '../operations/operations.ts'
+import { InFlightBytes } from './in-flight-bytes.ts'
 
 export interface Outstanding {
   /** 0 for the createSession that a peer makes itself. */

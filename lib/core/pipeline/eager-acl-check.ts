@@ -7,12 +7,12 @@
  * ZooKeeper: ZooKeeperServer.authWriteRequest.
  */
 
-import type { Request } from '../../model/messages/request.js'
-import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
-import { parentOf } from '../../model/tree/path.js'
-import type { Access } from '../tree/access.js'
-import type { DataTree } from '../tree/data-tree.js'
-import { isSystemPath } from '../tree/stored-znode.js'
+import type { Request } from '../../model/messages/request.ts'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import type { Access } from '../tree/access.ts'
+import type { DataTree } from '../tree/data-tree.ts'
+import { isSystemPath } from '../tree/stored-znode.ts'
 
 export function refusedEagerly(
   request: Request,

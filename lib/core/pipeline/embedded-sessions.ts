@@ -6,11 +6,11 @@
  * - It holds a lease on each, which ends before the leader can expire the session (S2).
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { leaseMs } from '../../model/tree/session-record.js'
-import { LocalLeases } from '../session/local-leases.js'
-import { Touches } from '../session/touches.js'
-import type { AttachedClient } from './clients.js'
+import type { SessionId } from '../../model/ids.ts'
+import { leaseMs } from '../../model/tree/session-record.ts'
+import { LocalLeases } from '../session/local-leases.ts'
+import { Touches } from '../session/touches.ts'
+import type { AttachedClient } from './clients.ts'
 
 export class EmbeddedSessions {
   readonly touches = new Touches()

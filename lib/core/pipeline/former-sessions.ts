@@ -5,13 +5,13 @@
  * - They are closed before this peer grants a new session, so no client of it finds their ephemerals.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { SessionRecord } from '../../model/tree/session-record.js'
-import type { Now } from '../input.js'
-import { lockIdIn } from '../session/session-password.js'
-import { type SessionTable, samePassword } from '../session/session-table.js'
-import type { Submission } from './forward.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { SessionRecord } from '../../model/tree/session-record.ts'
+import type { Now } from '../input.ts'
+import { lockIdIn } from '../session/session-password.ts'
+import { type SessionTable, samePassword } from '../session/session-table.ts'
+import type { Submission } from './forward.ts'
 
 export class FormerSessions {
   readonly #lockId: Uint8Array | undefined

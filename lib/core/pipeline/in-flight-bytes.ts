@@ -6,9 +6,9 @@
  *   leader, or a leader its quorum.
  * - A waiting client submits nothing else meanwhile (C2). Waiting clients resume in FIFO order.
  */
-import type { Request } from '../../model/messages/request.js'
-import { requestBytes } from '../../model/messages/request-check.js'
-import type { ProtocolOptions } from '../protocol-options.js'
+import type { Request } from '../../model/messages/request.ts'
+import { requestBytes } from '../../model/messages/request-check.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
 
 /** Requests up to this part of `inFlightBytesMax`, 1 KiB by default, never wait. `outstandingMax` bounds them. */
 const SMALL_PART = 1 / 8192

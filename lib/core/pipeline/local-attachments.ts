@@ -6,13 +6,13 @@
  * - A local session ends when its client was silent for its timeout.
  */
 
-import type { ErrorCode } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import type { Request } from '../../model/messages/request.js'
-import type { Identities } from '../../model/tree/acl.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import { LocalSessions } from '../session/local-sessions.js'
-import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import type { Request } from '../../model/messages/request.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import { LocalSessions } from '../session/local-sessions.ts'
+import type { AttachedClient, ClientTable, Outstanding } from './clients.ts'
 
 /** The operations that all attachments share, implemented by attachments.ts. */
 export interface AttachmentHooks {

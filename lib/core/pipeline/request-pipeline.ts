@@ -5,19 +5,19 @@
  * - Their outcome is `unknown` only if this peer syncs by snapshot.
  */
 
-import type { ClientId, SessionId } from '../../model/ids.js'
-import type { WatchKind } from '../../model/messages/inspection.js'
-import type { Revalidated } from '../../model/messages/messages.js'
-import type { Request } from '../../model/messages/request.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { Identities } from '../../model/tree/acl.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
-import type { Attachment, Now } from '../input.js'
-import { WatchRegistry } from '../watch/watch-registry.js'
-import { type AttachmentDependencies, AttachmentLifecycle } from './attachments.js'
-import { type AttachedClient, ClientTable } from './clients.js'
-import type { Submission } from './forward.js'
-import { RequestStages, type StagesDependencies } from './request-stages.js'
+import type { ClientId, SessionId } from '../../model/ids.ts'
+import type { WatchKind } from '../../model/messages/inspection.ts'
+import type { Revalidated } from '../../model/messages/messages.ts'
+import type { Request } from '../../model/messages/request.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
+import type { Attachment, Now } from '../input.ts'
+import { WatchRegistry } from '../watch/watch-registry.ts'
+import { type AttachmentDependencies, AttachmentLifecycle } from './attachments.ts'
+import { type AttachedClient, ClientTable } from './clients.ts'
+import type { Submission } from './forward.ts'
+import { RequestStages, type StagesDependencies } from './request-stages.ts'
 
 /** An attached client, as an operator sees it. */
 export interface ClientSummary {

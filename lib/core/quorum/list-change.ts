@@ -6,10 +6,10 @@
  * - If two voters have different records for one epoch, the shorter record is the newer one.
  */
 
-import { namedIds, type PeerId } from '../../model/ids.js'
-import type { VoterSet } from '../../model/members/ensemble-config.js'
-import type { ListChangeWait } from '../peer-status.js'
-import { type Quorum, quorumAmong } from './quorum.js'
+import { namedIds, type PeerId } from '../../model/ids.ts'
+import type { VoterSet } from '../../model/members/ensemble-config.ts'
+import type { ListChangeWait } from '../peer-status.ts'
+import { type Quorum, quorumAmong } from './quorum.ts'
 
 /** True when `ids` have a quorum in each voter set. `ids` is iterated once. */
 export function isQuorumInEach(voterSets: readonly VoterSet[], ids: Iterable<PeerId>): boolean {

@@ -6,12 +6,12 @@
  * - So the quorums of successive configurations intersect, and a peer with a stale one meets a voter with a newer log.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
-import { succeeds } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import { type Quorum, quorumInEach } from './quorum.js'
+import type { PeerId } from '../../model/ids.ts'
+import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.ts'
+import { succeeds } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import { type Quorum, quorumInEach } from './quorum.ts'
 
 interface ListSource {
   applied(): DynamicConfig | undefined

@@ -5,9 +5,9 @@
  * - Ids of non-voters, and repeated ids, change no answer (E5).
  */
 
-import type { PeerId } from '../../model/ids.js'
-import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+import type { PeerId } from '../../model/ids.ts'
+import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
 
 export interface Quorum {
   readonly voters: ReadonlySet<PeerId>

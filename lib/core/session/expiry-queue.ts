@@ -7,8 +7,8 @@
  * - Each new leader has a new queue. It shortens a timeout by the silence that it inherits (zab/age-relay.ts).
  * ZooKeeper: ExpiryQueue.
  */
-import type { SessionId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
+import type { SessionId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
 
 interface Tracked {
   timeoutMs: number

@@ -8,8 +8,8 @@
  * the leases from the time of sending. The leader renews the leases of its own clients at once (`renew`).
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { leaseMs } from '../../model/tree/session-record.js'
+import type { SessionId } from '../../model/ids.ts'
+import { leaseMs } from '../../model/tree/session-record.ts'
 
 interface Lease {
   readonly forMs: number

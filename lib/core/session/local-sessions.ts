@@ -5,8 +5,8 @@
  * - A session of an embedded client is touched as long as the client is attached.
  * ZooKeeper: LocalSessionTracker.
  */
-import type { SessionId } from '../../model/ids.js'
-import { samePassword } from './session-table.js'
+import type { SessionId } from '../../model/ids.ts'
+import { samePassword } from './session-table.ts'
 
 interface LocalSession {
   readonly password: Uint8Array

@@ -6,9 +6,9 @@
  * ZooKeeper: SessionTrackerImpl.initializeNextSessionId.
  */
 
-import { isPeerId, type PeerId, type SessionId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { Random } from '../../model/random.js'
+import { isPeerId, type PeerId, type SessionId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { Random } from '../../model/random.ts'
 
 /** ZooKeeper marks containers by this owner. Zero is impossible, since the top byte is a peer id. */
 const CONTAINER_SENTINEL = '8000000000000000'

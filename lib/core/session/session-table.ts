@@ -7,9 +7,9 @@
  * - Fields are private to the class, so printing a table shows no password.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { addToDigest, type Digest, EMPTY_DIGEST, subtractFromDigest } from '../../model/tree/digest.js'
-import type { SessionRecord } from '../../model/tree/session-record.js'
+import type { SessionId } from '../../model/ids.ts'
+import { addToDigest, type Digest, EMPTY_DIGEST, subtractFromDigest } from '../../model/tree/digest.ts'
+import type { SessionRecord } from '../../model/tree/session-record.ts'
 
 export class SessionTable {
   readonly #records = new Map<SessionId, SessionRecord>()

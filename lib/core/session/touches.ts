@@ -2,7 +2,7 @@
  * The sessions whose clients were active at this learner since its last pong. The next pong reports each once, so a
  * busy client costs as much as a quiet one. The leader touches them in its expiry queue.
  */
-import type { SessionId } from '../../model/ids.js'
+import type { SessionId } from '../../model/ids.ts'
 
 export class Touches {
   readonly #heard = new Set<SessionId>()

@@ -3,9 +3,9 @@
  * - The set of names is built on first use, and kept up to date from then on.
  * - A child may come before its parent, as in an image.
  */
-import { nameOf, parentOf } from '../../model/tree/path.js'
-import { Column, type Row } from './column.js'
-import type { Paths } from './path-index.js'
+import { nameOf, parentOf } from '../../model/tree/path.ts'
+import { Column, type Row } from './column.ts'
+import type { Paths } from './path-index.ts'
 
 interface Ring {
   readonly parent: string

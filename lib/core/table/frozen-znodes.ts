@@ -1,8 +1,8 @@
 /** The znodes of a table at one moment. They share their memory with the table, and its changes do not affect them. */
-import type { StoredZnode } from '../../model/tree/znode.js'
-import { type Beside, PATH, pathEnd, unpack, unpackPath } from './packed-znode.js'
-import { dropValue, recordSize, recordStarts, recordValue, type ValueSlab } from './slabs.js'
-import { SortedKeys } from './sorted-keys.js'
+import type { StoredZnode } from '../../model/tree/znode.ts'
+import { type Beside, PATH, pathEnd, unpack, unpackPath } from './packed-znode.ts'
+import { dropValue, recordSize, recordStarts, recordValue, type ValueSlab } from './slabs.ts'
+import { SortedKeys } from './sorted-keys.ts'
 
 type Entry = readonly [path: string, znode: StoredZnode]
 

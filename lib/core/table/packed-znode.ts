@@ -2,11 +2,11 @@
  * A znode as a record of bytes: the numbers, the path in UTF-8, and short data. It exists only in memory, so the layout
  * may change freely. ACL, owner and long data stay objects, beside the record.
  */
-import type { Acl } from '../../model/tree/acl.js'
-import type { Owner, StoredZnode } from '../../model/tree/znode.js'
-import type { ZnodeSource } from '../../model/tree/znode-data.js'
-import { getZxid, setZxid } from '../../model/zxid.js'
-import type { Slab } from './slabs.js'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { Owner, StoredZnode } from '../../model/tree/znode.ts'
+import type { ZnodeSource } from '../../model/tree/znode-data.ts'
+import { getZxid, setZxid } from '../../model/zxid.ts'
+import type { Slab } from './slabs.ts'
 
 const PATH_BYTES = 0
 const CONTENT = 4

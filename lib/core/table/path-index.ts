@@ -3,8 +3,8 @@
  * The hash is a CRC-32, so a client can choose paths that collide. Chains are therefore bounded, and further paths
  * overflow into a Map, whose hash has a secret seed.
  */
-import { pathState } from '../../model/crc32.js'
-import { Column, NO_ROW, type Row } from './column.js'
+import { pathState } from '../../model/crc32.ts'
+import { Column, NO_ROW, type Row } from './column.ts'
 
 const FIRST_BUCKETS = 16
 const CHAIN_MAX = 8

@@ -1,7 +1,7 @@
 /** A map from paths to records of a fixed number of bytes, outside the JavaScript heap. */
-import { NO_ROW, type Row } from './column.js'
-import { PathIndex } from './path-index.js'
-import { Slabs } from './slabs.js'
+import { NO_ROW, type Row } from './column.ts'
+import { PathIndex } from './path-index.ts'
+import { Slabs } from './slabs.ts'
 
 /** A record may move at each `add` and `delete`. Its path follows it in the slab. */
 export class PathRecords {

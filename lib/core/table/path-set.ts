@@ -1,6 +1,6 @@
 /** Some of the paths of a znode table, in the order of their addition. It keeps their rows, and no strings. */
-import type { Row } from './column.js'
-import type { ZnodeTable } from './znode-table.js'
+import type { Row } from './column.ts'
+import type { ZnodeTable } from './znode-table.ts'
 
 export type ReadonlyPathSet = Omit<PathSet, 'add' | 'delete'>
 

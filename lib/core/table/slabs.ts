@@ -5,8 +5,8 @@
  * - A record can have a value: an object for what does not fit into bytes.
  * - `freeze` shares the slabs with a reader. The bytes of a frozen record must not change: release it for a new one.
  */
-import { copyBytes } from '../../model/copy-bytes.js'
-import { Column, type Row } from './column.js'
+import { copyBytes } from '../../model/copy-bytes.ts'
+import { Column, type Row } from './column.ts'
 
 /** Before each record: its row and its size, so that a slab can be walked, and the index of its value. */
 const SIZE_AT = 4

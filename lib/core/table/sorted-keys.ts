@@ -2,7 +2,7 @@
  * Sorts keys that lie in buffers, without an object for each key.
  * The quicksort is lazy: it splits only the part that is read next, so a million keys do not block the event loop.
  */
-import { Column } from './column.js'
+import { Column } from './column.ts'
 
 /** The most keys that one call of `sort` gets. */
 const RUN_LENGTH = 2048

@@ -5,13 +5,13 @@
  * - The cache is write-back: a change replaces the object, and the record is stale until the object is evicted.
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  */
-import type { StoredZnode } from '../../model/tree/znode.js'
-import type { ZnodeSource } from '../../model/tree/znode-data.js'
-import { NO_ROW, type Row } from './column.js'
-import { FrozenZnodes } from './frozen-znodes.js'
-import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.js'
-import { PathIndex } from './path-index.js'
-import { Slabs } from './slabs.js'
+import type { StoredZnode } from '../../model/tree/znode.ts'
+import type { ZnodeSource } from '../../model/tree/znode-data.ts'
+import { NO_ROW, type Row } from './column.ts'
+import { FrozenZnodes } from './frozen-znodes.ts'
+import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.ts'
+import { PathIndex } from './path-index.ts'
+import { Slabs } from './slabs.ts'
 
 /** The size of the cache. Packing that many znodes takes about 3 ms. */
 const RECENT_MAX = 4096

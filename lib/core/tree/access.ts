@@ -14,7 +14,7 @@ import {
   type IdScheme,
   OPEN_ACL_UNSAFE,
   Permission,
-} from '../../model/tree/acl.js'
+} from '../../model/tree/acl.ts'
 
 export class Access {
   readonly #schemes: ReadonlyMap<string, IdScheme>

@@ -7,22 +7,22 @@
  * ZooKeeper: DataTree.
  */
 
-import { invariant } from '../../model/invariant.js'
-import type { Acl } from '../../model/tree/acl.js'
-import type { Digest } from '../../model/tree/digest.js'
-import { parentOf } from '../../model/tree/path.js'
-import type { ImageNodes } from '../../model/tree/replica-image.js'
-import { type Owner, type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.js'
-import { dataOfText, keepData } from '../../model/tree/znode-data.js'
-import { isAfter, later, type Zxid } from '../../model/zxid.js'
-import type { FrozenZnodes } from '../table/frozen-znodes.js'
-import type { ReadonlyPathSet } from '../table/path-set.js'
-import type { ZnodeTable } from '../table/znode-table.js'
-import { CONFIG_PATH, contentState, isCounted } from './digest.js'
-import { Quotas } from './quotas.js'
-import { SharedZnodes } from './shared-znodes.js'
-import { isSystemPath, SYSTEM_PATHS, sizeOfData, stored, systemZnode, withChild } from './stored-znode.js'
-import { type Ephemerals, IndexedZnodes, type TreeContents } from './tree-contents.js'
+import { invariant } from '../../model/invariant.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { Digest } from '../../model/tree/digest.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import type { ImageNodes } from '../../model/tree/replica-image.ts'
+import { type Owner, type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.ts'
+import { dataOfText, keepData } from '../../model/tree/znode-data.ts'
+import { isAfter, later, type Zxid } from '../../model/zxid.ts'
+import type { FrozenZnodes } from '../table/frozen-znodes.ts'
+import type { ReadonlyPathSet } from '../table/path-set.ts'
+import type { ZnodeTable } from '../table/znode-table.ts'
+import { CONFIG_PATH, contentState, isCounted } from './digest.ts'
+import { Quotas } from './quotas.ts'
+import { SharedZnodes } from './shared-znodes.ts'
+import { isSystemPath, SYSTEM_PATHS, sizeOfData, stored, systemZnode, withChild } from './stored-znode.ts'
+import { type Ephemerals, IndexedZnodes, type TreeContents } from './tree-contents.ts'
 
 interface NewZnode {
   readonly data: Uint8Array | null

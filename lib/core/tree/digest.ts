@@ -7,12 +7,12 @@
  * Digests are compared between peers: a change here is a change of format.
  */
 
-import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, pathState } from '../../model/crc32.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import type { Digest } from '../../model/tree/digest.js'
-import type { StoredZnode, Znode } from '../../model/tree/znode.js'
-import type { ZnodeData } from '../../model/tree/znode-data.js'
-import type { Zxid } from '../../model/zxid.js'
+import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, pathState } from '../../model/crc32.ts'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import type { Digest } from '../../model/tree/digest.ts'
+import type { StoredZnode, Znode } from '../../model/tree/znode.ts'
+import type { ZnodeData } from '../../model/tree/znode-data.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 const TWO_32 = 0x100000000
 

@@ -6,11 +6,11 @@
  * - A step of this peer's wall clock makes no data older.
  * - The times are kept by row, outside the heap: each lock of a new name leaves a container for a minute.
  */
-import type { TreeChange } from '../../model/messages/watch-event.js'
-import type { Znode } from '../../model/tree/znode.js'
-import type { Now } from '../input.js'
-import type { Row } from '../table/column.js'
-import type { DataTree } from './data-tree.js'
+import type { TreeChange } from '../../model/messages/watch-event.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import type { Now } from '../input.ts'
+import type { Row } from '../table/column.ts'
+import type { DataTree } from './data-tree.ts'
 
 /** By how much this peer's wall clock may be ahead of the one that wrote an `mtime`. */
 const SKEW_MS_MAX = 300_000

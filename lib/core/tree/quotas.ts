@@ -7,10 +7,10 @@
  * - A change counts only for the deepest quota at or above it. A quota on `/` is ignored.
  * ZooKeeper: DataTree.updateQuotaStat, PathTrie.
  */
-import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { type QuotaNumbers, readQuota, writeQuota } from '../../model/tree/quota-text.js'
-import type { Znode } from '../../model/tree/znode.js'
-import type { ZnodeData } from '../../model/tree/znode-data.js'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.ts'
+import { type QuotaNumbers, readQuota, writeQuota } from '../../model/tree/quota-text.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import type { ZnodeData } from '../../model/tree/znode-data.ts'
 
 const ROOT = '/zookeeper/quota'
 const BELOW = `${ROOT}/`

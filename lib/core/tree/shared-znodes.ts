@@ -1,8 +1,8 @@
 /** How a tree and a storage in memory share one copy of the znodes. */
-import type { ReplicaChanges } from '../../model/tree/replica-image.js'
-import type { StoredZnode } from '../../model/tree/znode.js'
-import type { FrozenZnodes } from '../table/frozen-znodes.js'
-import { IndexedZnodes } from './tree-contents.js'
+import type { ReplicaChanges } from '../../model/tree/replica-image.ts'
+import type { StoredZnode } from '../../model/tree/znode.ts'
+import type { FrozenZnodes } from '../table/frozen-znodes.ts'
+import { IndexedZnodes } from './tree-contents.ts'
 
 /** The znodes of an image. The replica that adopts them adds `frozen` to each of its checkpoints. */
 export class SharedZnodes extends IndexedZnodes {

@@ -2,12 +2,12 @@
  * Znodes as the tree stores them, and the bytes that they count for.
  * Each has the same fields in the same order, so the JavaScript engine has one shape for all.
  */
-import { MEMBERS_PATH } from '../../model/members/member-list.js'
-import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
-import type { StoredZnode, Znode } from '../../model/tree/znode.js'
-import { keepData, type ZnodeData } from '../../model/tree/znode-data.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import { CONFIG_PATH, contentState } from './digest.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.ts'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import type { StoredZnode, Znode } from '../../model/tree/znode.ts'
+import { keepData, type ZnodeData } from '../../model/tree/znode-data.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import { CONFIG_PATH, contentState } from './digest.ts'
 
 /**
  * @param acl the shared object of equal ACLs.

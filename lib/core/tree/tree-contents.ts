@@ -4,18 +4,18 @@
  * - It enforces no rules of txns. A child may be added before its parent.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
-import type { ImageNodes } from '../../model/tree/replica-image.js'
-import { isSentinel, type StoredZnode, type Znode } from '../../model/tree/znode.js'
-import type { ZnodeSource } from '../../model/tree/znode-data.js'
-import { Children } from '../table/children.js'
-import { NO_ROW } from '../table/column.js'
-import { PathSet } from '../table/path-set.js'
-import { ZnodeTable } from '../table/znode-table.js'
-import { contentState, TreeDigest } from './digest.js'
-import { sizeOf, sizeOfData, stored } from './stored-znode.js'
+import type { SessionId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import type { ImageNodes } from '../../model/tree/replica-image.ts'
+import { isSentinel, type StoredZnode, type Znode } from '../../model/tree/znode.ts'
+import type { ZnodeSource } from '../../model/tree/znode-data.ts'
+import { Children } from '../table/children.ts'
+import { NO_ROW } from '../table/column.ts'
+import { PathSet } from '../table/path-set.ts'
+import { ZnodeTable } from '../table/znode-table.ts'
+import { contentState, TreeDigest } from './digest.ts'
+import { sizeOf, sizeOfData, stored } from './stored-znode.ts'
 
 export class TreeContents {
   readonly znodes = new ZnodeTable()

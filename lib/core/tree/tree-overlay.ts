@@ -7,14 +7,14 @@
  * ZooKeeper: PrepRequestProcessor's outstandingChangesForPath.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { parentOf } from '../../model/tree/path.js'
-import { type Owner, sessionOf } from '../../model/tree/znode.js'
-import { isAtMost, type Zxid } from '../../model/zxid.js'
-import type { DataTree } from './data-tree.js'
-import { Ephemerals } from './tree-contents.js'
+import type { SessionId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { type Owner, sessionOf } from '../../model/tree/znode.ts'
+import { isAtMost, type Zxid } from '../../model/zxid.ts'
+import type { DataTree } from './data-tree.ts'
+import { Ephemerals } from './tree-contents.ts'
 
 /** The state of a znode that checks use. */
 interface NodeState {

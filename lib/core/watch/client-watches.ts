@@ -2,13 +2,13 @@
  * One client's view of the watch registry: its operations register, remove and restore watches here.
  * It ends when the client leaves. Using it afterwards would leak entries, and fails an invariant (W9).
  */
-import type { ClientId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { AddWatchMode, RemoveWatchType, SetWatchesRequest } from '../../model/messages/request.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
-import type { PersistentWatches } from './persistent-watches.js'
-import type { OneShotWatches } from './watch-table.js'
+import type { ClientId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { AddWatchMode, RemoveWatchType, SetWatchesRequest } from '../../model/messages/request.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
+import type { PersistentWatches } from './persistent-watches.ts'
+import type { OneShotWatches } from './watch-table.ts'
 
 /** Looks up the zxids of a znode in the current replica. Undefined for a missing znode. */
 export type Look = (path: string) => { readonly czxid: Zxid; readonly mzxid: Zxid; readonly pzxid: Zxid } | undefined

@@ -5,10 +5,10 @@
  * - Both, and standard watches, may exist on one path (W6; ZooKeeper 3.9, ZOOKEEPER-4466).
  * - A change is looked up from its path upwards, so recursive watches cost the depth of the path, not their number.
  */
-import type { ClientId } from '../../model/ids.js'
-import type { AddWatchMode } from '../../model/messages/request.js'
-import { parentOf } from '../../model/tree/path.js'
-import { WatchTable } from './watch-table.js'
+import type { ClientId } from '../../model/ids.ts'
+import type { AddWatchMode } from '../../model/messages/request.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { WatchTable } from './watch-table.ts'
 
 export class PersistentWatches {
   readonly #exact = new WatchTable()

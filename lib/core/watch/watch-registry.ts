@@ -4,14 +4,14 @@
  * - A standard watch that matched is removed, even if its client may not see the event (W3, W7).
  * - A client that has left has no entry (W9).
  */
-import type { ClientId } from '../../model/ids.js'
-import type { WatchKind } from '../../model/messages/inspection.js'
-import type { TreeChange, WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
-import { parentOf } from '../../model/tree/path.js'
-import type { Zxid } from '../../model/zxid.js'
-import { ClientWatches } from './client-watches.js'
-import { PersistentWatches } from './persistent-watches.js'
-import { OneShotWatches } from './watch-table.js'
+import type { ClientId } from '../../model/ids.ts'
+import type { WatchKind } from '../../model/messages/inspection.ts'
+import type { TreeChange, WatchEvent, WatchEventType } from '../../model/messages/watch-event.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import { ClientWatches } from './client-watches.ts'
+import { PersistentWatches } from './persistent-watches.ts'
+import { OneShotWatches } from './watch-table.ts'
 
 /** Called synchronously, in order. It must not add or remove a watch. */
 type Notify = (client: ClientId, event: WatchEvent) => void

@@ -3,7 +3,7 @@
  * - Registering a pair twice is registering it once (W3).
  * - Both directions hold the same pairs. No empty set is kept, so removed watches take no memory (W9).
  */
-import type { ClientId } from '../../model/ids.js'
+import type { ClientId } from '../../model/ids.ts'
 
 /** Most paths have one watcher. A set for it would take more memory than all the rest. */
 type Watchers = ClientId | Set<ClientId>

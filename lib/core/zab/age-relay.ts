@@ -5,12 +5,12 @@
  * - The ages grow no faster than time, and at most one heartbeat past the last ping that a quorum has answered.
  * docs/internals/design.md shows that a lease still ends at its holder first (S15).
  */
-import type { PeerId, SessionId } from '../../model/ids.js'
-import type { SessionAgesMessage, SessionsTouched } from '../../model/messages/messages.js'
-import { heartbeatMs, pongDelayMsMax, type SessionRecord } from '../../model/tree/session-record.js'
-import type { Leadership } from './leadership.js'
-import type { LearnerProgress } from './learner-progress.js'
-import { NO_AGES, type SessionAges } from './session-ages.js'
+import type { PeerId, SessionId } from '../../model/ids.ts'
+import type { SessionAgesMessage, SessionsTouched } from '../../model/messages/messages.ts'
+import { heartbeatMs, pongDelayMsMax, type SessionRecord } from '../../model/tree/session-record.ts'
+import type { Leadership } from './leadership.ts'
+import type { LearnerProgress } from './learner-progress.ts'
+import { NO_AGES, type SessionAges } from './session-ages.ts'
 
 /** The sessions of the leader's replica. */
 export interface KnownSessions {

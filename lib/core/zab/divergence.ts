@@ -7,11 +7,11 @@
  * etcd's corruption check has the same purpose.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import { type StateChecksum, sameDigest } from '../../model/tree/digest.js'
-import { formatZxid, isAtMost, type Zxid } from '../../model/zxid.js'
-import type { Leadership } from './leadership.js'
-import type { LearnerProgress } from './learner-progress.js'
+import type { PeerId } from '../../model/ids.ts'
+import { type StateChecksum, sameDigest } from '../../model/tree/digest.ts'
+import { formatZxid, isAtMost, type Zxid } from '../../model/zxid.ts'
+import type { Leadership } from './leadership.ts'
+import type { LearnerProgress } from './learner-progress.ts'
 
 export class Divergence {
   readonly #leadership: Leadership

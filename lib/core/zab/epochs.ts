@@ -7,11 +7,11 @@
  * - The voter sets of the current epoch are saved with it (quorum/list-change.ts).
  */
 
-import type { OperationNumber } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import { sameVoterSet, type VoterSet } from '../../model/members/ensemble-config.js'
-import { type Epochs, type FormerVoterSets, storedVoterSets, withVoterSets } from '../../model/messages/log-summary.js'
-import type { Outbox } from '../outbox.js'
+import type { OperationNumber } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import { sameVoterSet, type VoterSet } from '../../model/members/ensemble-config.ts'
+import { type Epochs, type FormerVoterSets, storedVoterSets, withVoterSets } from '../../model/messages/log-summary.ts'
+import type { Outbox } from '../outbox.ts'
 
 const NONE: readonly VoterSet[] = []
 

@@ -9,14 +9,14 @@
  * - Only a leader that serves renews leases. Until then, the log of its predecessor may still win, with their expiry.
  * - A touch after a long silence renews a lease only once a quorum knows of it (age-relay.ts).
  */
-import type { PeerId, SessionId } from '../../model/ids.js'
-import type { Pong } from '../../model/messages/messages.js'
-import { pongDelayMsMax } from '../../model/tree/session-record.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import type { AgeRelay } from './age-relay.js'
-import type { Leadership } from './leadership.js'
-import type { LearnerProgress, ReceivedPong } from './learner-progress.js'
-import type { LearnerTimeouts } from './learner-timeouts.js'
+import type { PeerId, SessionId } from '../../model/ids.ts'
+import type { Pong } from '../../model/messages/messages.ts'
+import { pongDelayMsMax } from '../../model/tree/session-record.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import type { AgeRelay } from './age-relay.ts'
+import type { Leadership } from './leadership.ts'
+import type { LearnerProgress, ReceivedPong } from './learner-progress.ts'
+import type { LearnerTimeouts } from './learner-timeouts.ts'
 
 /**
  * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this

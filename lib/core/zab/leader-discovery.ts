@@ -6,13 +6,13 @@
  * - If a voter has a newer log, the leader steps down, unless it is already established.
  * Zab paper, phase 1; ZooKeeper: getEpochToPropose, waitForEpochAck.
  */
-import { nextEpoch } from '../../model/fence.js'
-import type { OperationNumber, PeerId } from '../../model/ids.js'
-import type { AckEpoch } from '../../model/messages/messages.js'
-import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.js'
-import type { Heartbeat } from './heartbeat.js'
-import type { Leadership } from './leadership.js'
-import type { LearnerProgress } from './learner-progress.js'
+import { nextEpoch } from '../../model/fence.ts'
+import type { OperationNumber, PeerId } from '../../model/ids.ts'
+import type { AckEpoch } from '../../model/messages/messages.ts'
+import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.ts'
+import type { Heartbeat } from './heartbeat.ts'
+import type { Leadership } from './leadership.ts'
+import type { LearnerProgress } from './learner-progress.ts'
 
 export class LeaderDiscovery {
   readonly #leadership: Leadership

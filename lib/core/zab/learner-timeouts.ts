@@ -4,12 +4,12 @@
  *   others, because learners send each other nothing. Only the records of liveness/liveness.ts depend on that.
  * - A silent learner loses its link: an active one after syncLimit, any other after initLimit.
  */
-import { silenceReasons } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import { isAfter, ZERO } from '../../model/zxid.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import type { Leadership } from './leadership.js'
-import type { LearnerProgress } from './learner-progress.js'
+import { silenceReasons } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { isAfter, ZERO } from '../../model/zxid.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import type { Leadership } from './leadership.ts'
+import type { LearnerProgress } from './learner-progress.ts'
 
 /** The rounds of syncs ping far more often than the lagging members change. */
 const REVIEWS_PER_TICK = 20

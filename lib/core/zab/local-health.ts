@@ -1,9 +1,9 @@
 /** What would make this peer a bad leader. It reports that in each PROBEACK, and a leader compares (handover.ts). */
-import type { PeerId } from '../../model/ids.js'
-import type { ProbeAck } from '../../model/messages/messages.js'
-import type { Input, MemoryLevel } from '../input.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import { DecayingTime } from './decaying-time.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { ProbeAck } from '../../model/messages/messages.ts'
+import type { Input, MemoryLevel } from '../input.ts'
+import type { ProtocolOptions } from '../protocol-options.ts'
+import { DecayingTime } from './decaying-time.ts'
 
 /** A stall counts with this much at most, so that a single one is no reason for a handover. */
 const STALL_MS_MAX = 500

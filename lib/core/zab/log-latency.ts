@@ -5,10 +5,10 @@
  * - There is at most one sample per SAMPLE_EVERY, so at most WINDOW / SAMPLE_EVERY are kept.
  * - A proposal that is not durable yet counts with its age, so a stalled log counts as slow.
  */
-import type { PeerId } from '../../model/ids.js'
-import { isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { committedBy } from '../quorum/quorum.js'
-import type { Leadership } from './leadership.js'
+import type { PeerId } from '../../model/ids.ts'
+import { isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import { committedBy } from '../quorum/quorum.ts'
+import type { Leadership } from './leadership.ts'
 
 /** Medians in milliseconds until a proposal is durable: on this peer, and on a quorum of the others. */
 interface LogTimes {

@@ -5,8 +5,8 @@
  * - A session that it lacks is of unknown age, which counts as zero.
  * - It is in memory only.
  */
-import type { SessionId } from '../../model/ids.js'
-import type { SessionAgesMessage, SessionsTouched } from '../../model/messages/messages.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { SessionAgesMessage, SessionsTouched } from '../../model/messages/messages.ts'
 
 /** So many fit in a frame. The oldest come first, and the others are of unknown age until their next touch. */
 const SENT_MAX = 100_000

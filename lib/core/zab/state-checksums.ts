@@ -4,8 +4,8 @@
  * - The digests ascend by zxid, and their number is bounded.
  * - Installing a snapshot clears the digests, `diverged` and `isCheckpointDamaged`.
  */
-import type { StateChecksum, StateDigest } from '../../model/tree/digest.js'
-import { sameZxid, type Zxid } from '../../model/zxid.js'
+import type { StateChecksum, StateDigest } from '../../model/tree/digest.ts'
+import { sameZxid, type Zxid } from '../../model/zxid.ts'
 
 /** A learner that lags behind the oldest digest is not compared. */
 const CHECKSUMS_MAX = 256

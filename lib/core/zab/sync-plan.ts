@@ -7,8 +7,8 @@
  * leader-synchronization.ts may still send a snapshot in place of a DIFF.
  * Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
-import type { HistorySummary } from '../../model/messages/log-summary.js'
-import { compareZxid, isAfter, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
+import type { HistorySummary } from '../../model/messages/log-summary.ts'
+import { compareZxid, isAfter, sameZxid, type Zxid, zxid } from '../../model/zxid.ts'
 
 export type SyncPlan =
   | { readonly kind: 'diff'; readonly after: Zxid }

@@ -1,7 +1,7 @@
 /** What Zab reports to the rest of the core. Zab orders opaque proposals, and knows nothing of the tree or clients. */
 
-import type { OperationNumber, PeerId, SessionId } from '../../model/ids.js'
-import type { ForwardedRequest, Refused, Revalidate, Revalidated, Synced } from '../../model/messages/messages.js'
+import type { OperationNumber, PeerId, SessionId } from '../../model/ids.ts'
+import type { ForwardedRequest, Refused, Revalidate, Revalidated, Synced } from '../../model/messages/messages.ts'
 
 export interface ZabEvents {
   /** This peer's role ends, and it returns to the election. */

@@ -6,11 +6,11 @@
  * - All proposals after `applied` or `durable` are in memory, and a bounded tail before them for lagging learners.
  */
 
-import type { OperationNumber } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { EpochRange, HistorySummary } from '../../model/messages/log-summary.js'
-import type { Proposal, Txn } from '../../model/messages/txn.js'
+import type { OperationNumber } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import type { EpochRange, HistorySummary } from '../../model/messages/log-summary.ts'
+import type { Proposal, Txn } from '../../model/messages/txn.ts'
 import {
   compareZxid,
   earlier,
@@ -21,7 +21,7 @@ import {
   sameZxid,
   type Zxid,
   zxid,
-} from '../../model/zxid.js'
+} from '../../model/zxid.ts'
 
 /**
  * The number of applied proposals kept in memory for learners that lag slightly. Once a collection has found 100 alive,

@@ -4,11 +4,11 @@
  * - It looks for a second ensemble at a few addresses that the first does not list, and may miss it.
  */
 
-import type { MemberState } from '../../host/contracts/join-messages.js'
-import type { Logger } from '../../platform/logger.js'
-import { within } from '../../platform/waits.js'
-import { isSameEnsemble } from './entries.js'
-import { addressesIn, type Found, membersAt, type Requester } from './peer-query.js'
+import type { MemberState } from '../../host/contracts/join-messages.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { within } from '../../platform/waits.ts'
+import { isSameEnsemble } from './entries.ts'
+import { addressesIn, type Found, membersAt, type Requester } from './peer-query.ts'
 
 const ASKED_MAX = 2
 const ANSWER_MS = 500

@@ -1,22 +1,22 @@
 /** What the parts of joining share, at each stage of a peer. */
 
-import type { FleetHost, FleetStatus } from '../../host/contracts/fleet-host.js'
+import type { FleetHost, FleetStatus } from '../../host/contracts/fleet-host.ts'
 import type {
   JoinResponse,
   MemberState,
   PeerDescription,
   SendRequest,
   StoredJoinState,
-} from '../../host/contracts/join-messages.js'
-import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
-import type { HealthCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import type { Logger } from '../../platform/logger.js'
-import type { DataLocation } from '../../storage/storage.js'
-import type { Discover } from './discovery.js'
-import type { JoinListener } from './exchange.js'
-import type { Joined, JoinState } from './join-state.js'
+} from '../../host/contracts/join-messages.ts'
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.ts'
+import type { HealthCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { DataLocation } from '../../storage/storage.ts'
+import type { Discover } from './discovery.ts'
+import type { JoinListener } from './exchange.ts'
+import type { Joined, JoinState } from './join-state.ts'
 
 /** What a peer with the option `store` does before it opens. fleet/store/ implements it. */
 export interface JoinStore {

@@ -3,14 +3,14 @@
  * A name that fails does not hide the other seeds' addresses. The failure is reported, because it forbids a bootstrap.
  */
 
-import { reasonOf } from '../../host/contracts/join-messages.js'
-import { nameIn, SEEDS_MAX, type SeedName, validateSeeds } from '../../host/options/join-options.js'
-import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
-import { DISCOVERY_MS } from '../../model/timing.js'
-import { bindContext } from '../../platform/async-context.js'
-import { FailureLog } from '../../platform/failure-log.js'
-import { guardLogger } from '../../platform/logger.js'
-import { aborted, within } from '../../platform/waits.js'
+import { reasonOf } from '../../host/contracts/join-messages.ts'
+import { nameIn, SEEDS_MAX, type SeedName, validateSeeds } from '../../host/options/join-options.ts'
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.ts'
+import { DISCOVERY_MS } from '../../model/timing.ts'
+import { bindContext } from '../../platform/async-context.ts'
+import { FailureLog } from '../../platform/failure-log.ts'
+import { guardLogger } from '../../platform/logger.ts'
+import { aborted, within } from '../../platform/waits.ts'
 
 /** The DNS lookup. Resolves with addresses of the transport, and settles when the signal aborts. */
 export type LookUp = (name: SeedName, signal: AbortSignal) => Promise<readonly string[]>

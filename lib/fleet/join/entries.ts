@@ -5,14 +5,14 @@
  * - A new entry is a standby observer. Ids are assigned round-robin, so a freed one is reused as late as possible.
  */
 
-import type { PeerDescription } from '../../host/contracts/join-messages.js'
-import { hostOf } from '../../host/links/link-errors.js'
-import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
-import type { Addresses, PortAddress } from '../../host/running-peer.js'
-import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { PeerDescription } from '../../host/contracts/join-messages.ts'
+import { hostOf } from '../../host/links/link-errors.ts'
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.ts'
+import type { Addresses, PortAddress } from '../../host/running-peer.ts'
+import { MAX_PEER_ID, type PeerId } from '../../model/ids.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', 'volatile'] as const
 

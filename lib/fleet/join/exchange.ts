@@ -10,10 +10,10 @@ import {
   type PeerDescription,
   refused,
   type SendRequest,
-} from '../../host/contracts/join-messages.js'
-import { provesHost } from '../../host/links/link-errors.js'
-import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
-import { JOIN_REQUEST_MS } from '../../model/timing.js'
+} from '../../host/contracts/join-messages.ts'
+import { provesHost } from '../../host/links/link-errors.ts'
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.ts'
+import { JOIN_REQUEST_MS } from '../../model/timing.ts'
 import {
   encodeRefusal,
   HANDSHAKE_HEAD_BYTES,
@@ -21,11 +21,11 @@ import {
   handshakeKinds,
   refusalIn,
   writeHandshakeHead,
-} from '../../platform/transport/handshake.js'
-import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
-import { isConnectionRefused } from '../../platform/transport/transport-errors.js'
-import { onAbort, within } from '../../platform/waits.js'
-import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from './message-codec.js'
+} from '../../platform/transport/handshake.ts'
+import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.ts'
+import { isConnectionRefused } from '../../platform/transport/transport-errors.ts'
+import { onAbort, within } from '../../platform/waits.ts'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from './message-codec.ts'
 
 export type ExchangeDependencies = Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport'>
 type Respond = (request: JoinRequest) => Promise<JoinResponse>

@@ -6,12 +6,12 @@
  * - A proof counts only from a query that began after the peer had heard of the member.
  */
 
-import type { InitialVoter } from '../../host/contracts/join-messages.js'
-import { entriesIn } from '../../host/links/known-members.js'
-import { type AddressState, addressState, judgeEnd } from '../../host/process-end.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
-import { isSameEnsemble } from './entries.js'
-import { type QueryResult, SAMPLE_SIZE } from './peer-query.js'
+import type { InitialVoter } from '../../host/contracts/join-messages.ts'
+import { entriesIn } from '../../host/links/known-members.ts'
+import { type AddressState, addressState, judgeEnd } from '../../host/process-end.ts'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.ts'
+import { isSameEnsemble } from './entries.ts'
+import { type QueryResult, SAMPLE_SIZE } from './peer-query.ts'
 
 interface Process {
   readonly address: string

@@ -9,12 +9,12 @@ import type {
   MemberConfig,
   PeerDescription,
   SendRequest,
-} from '../../host/contracts/join-messages.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import { ZERO } from '../../model/zxid.js'
-import { compareBallots } from './join-state.js'
-import { compareAddresses, type QueryResult } from './peer-query.js'
+} from '../../host/contracts/join-messages.ts'
+import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { ZERO } from '../../model/zxid.ts'
+import { compareBallots } from './join-state.ts'
+import { compareAddresses, type QueryResult } from './peer-query.ts'
 
 const NAMED_MAX = 5
 

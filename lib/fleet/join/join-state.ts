@@ -11,9 +11,9 @@ import type {
   BootstrapProposal,
   MemberConfig,
   StoredJoinState,
-} from '../../host/contracts/join-messages.js'
-import type { DataLocation } from '../../storage/storage.js'
-import { encodeJoinState } from './message-codec.js'
+} from '../../host/contracts/join-messages.ts'
+import type { DataLocation } from '../../storage/storage.ts'
+import { encodeJoinState } from './message-codec.ts'
 
 /** With `incarnation`, the directory takes that of the initial voter whose id it takes over. */
 export type Joined = MemberConfig & { readonly incarnation?: string }

@@ -5,16 +5,16 @@
  * - The directory is locked while the search reads or writes it.
  */
 
-import type { StoredJoinState } from '../../host/contracts/join-messages.js'
-import { readMemberMetadata } from '../../host/links/member-metadata.js'
-import { requireEnsemble } from '../../host/log/recovery.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { storedVoterSets } from '../../model/messages/log-summary.js'
-import type { StorageIdentity } from '../../storage/storage.js'
-import type { EarlierData, OpeningContext, Stale } from './context.js'
-import { JoiningPeer } from './joining-peer.js'
-import { decodeJoinState } from './message-codec.js'
-import { checkReturn } from './returning-member.js'
+import type { StoredJoinState } from '../../host/contracts/join-messages.ts'
+import { readMemberMetadata } from '../../host/links/member-metadata.ts'
+import { requireEnsemble } from '../../host/log/recovery.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { storedVoterSets } from '../../model/messages/log-summary.ts'
+import type { StorageIdentity } from '../../storage/storage.ts'
+import type { EarlierData, OpeningContext, Stale } from './context.ts'
+import { JoiningPeer } from './joining-peer.ts'
+import { decodeJoinState } from './message-codec.ts'
+import { checkReturn } from './returning-member.ts'
 
 type StoredMemberConfig = Required<StoredJoinState>
 

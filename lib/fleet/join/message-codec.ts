@@ -4,14 +4,14 @@
  * - No text has control characters, because texts are logged.
  */
 
-import type { JoinRequest, JoinResponse, StoredJoinState } from '../../host/contracts/join-messages.js'
-import { isToken } from '../../host/contracts/loss.js'
-import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../../host/options/join-options.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isPeerId, MAX_PEER_ID } from '../../model/ids.js'
-import { isDynamicConfig, oneOf } from '../../model/members/member-list.js'
-import { isZxid } from '../../model/zxid.js'
-import { isRecord } from '../../platform/option-checks.js'
+import type { JoinRequest, JoinResponse, StoredJoinState } from '../../host/contracts/join-messages.ts'
+import { isToken } from '../../host/contracts/loss.ts'
+import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../../host/options/join-options.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isPeerId, MAX_PEER_ID } from '../../model/ids.ts'
+import { isDynamicConfig, oneOf } from '../../model/members/member-list.ts'
+import { isZxid } from '../../model/zxid.ts'
+import { isRecord } from '../../platform/option-checks.ts'
 
 /** Returns the checked value, or throws. */
 type Read = (value: unknown, name: string) => unknown

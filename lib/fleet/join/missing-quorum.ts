@@ -7,12 +7,12 @@
  *   A temporary peer does not replace a permanent voter: a fleet that grows has such peers, too.
  */
 
-import { addressState, judgeEnd } from '../../host/process-end.js'
-import { quorumCause, type SignsOfLoss } from '../../host/status/quorum-causes.js'
-import type { HealthCause } from '../../model/health-causes.js'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
-import type { QueryResult } from './peer-query.js'
+import { addressState, judgeEnd } from '../../host/process-end.ts'
+import { quorumCause, type SignsOfLoss } from '../../host/status/quorum-causes.ts'
+import type { HealthCause } from '../../model/health-causes.ts'
+import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.ts'
+import type { QueryResult } from './peer-query.ts'
 
 /** The cause of a joining peer. `view` has at least one member. */
 export function missingQuorum(view: QueryResult, discovered: readonly string[]): HealthCause {

@@ -5,13 +5,13 @@
  * - The pause runs on each member in every role, so no election restarts it.
  */
 
-import type { MemberState } from '../../host/contracts/join-messages.js'
-import { committedList } from '../../host/members/member-changes.js'
-import { REDIAL_MS_MAX } from '../../model/timing.js'
-import type { MemberContext } from './context.js'
-import { isSameEnsemble } from './entries.js'
-import { type Found, PeerQuery, rotated, SAMPLE_SIZE } from './peer-query.js'
-import type { Recovery } from './recovery/recovery.js'
+import type { MemberState } from '../../host/contracts/join-messages.ts'
+import { committedList } from '../../host/members/member-changes.ts'
+import { REDIAL_MS_MAX } from '../../model/timing.ts'
+import type { MemberContext } from './context.ts'
+import { isSameEnsemble } from './entries.ts'
+import { type Found, PeerQuery, rotated, SAMPLE_SIZE } from './peer-query.ts'
+import type { Recovery } from './recovery/recovery.ts'
 
 const PAUSE_MS = 5000
 /** Without a recovery, only one round of so many asks discovery. */

@@ -10,15 +10,15 @@ import {
   type JoinResponse,
   type MemberState,
   whyNot,
-} from '../../host/contracts/join-messages.js'
-import { spacingMs } from '../../host/links/dial-targets.js'
-import { SEEDS_MAX } from '../../host/options/join-options.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Random } from '../../model/random.js'
-import { QUERY_STEP_MS } from '../../model/timing.js'
-import { within } from '../../platform/waits.js'
-import type { MemberContext } from './context.js'
+} from '../../host/contracts/join-messages.ts'
+import { spacingMs } from '../../host/links/dial-targets.ts'
+import { SEEDS_MAX } from '../../host/options/join-options.ts'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import type { Random } from '../../model/random.ts'
+import { QUERY_STEP_MS } from '../../model/timing.ts'
+import { within } from '../../platform/waits.ts'
+import type { MemberContext } from './context.ts'
 
 export type Found<PeerState> = PeerState & { readonly at: string }
 export type Requester = Pick<MemberContext, 'options' | 'sendRequest'>

@@ -6,15 +6,15 @@
  * - It asks a few addresses, and the others only if these answers suggest such a refusal.
  */
 
-import type { MemberState, StoredJoinState } from '../../host/contracts/join-messages.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
-import { RESTART_CHECK_MS } from '../../model/timing.js'
-import { within } from '../../platform/waits.js'
-import type { OpeningContext, Stale } from './context.js'
-import type { Discovered } from './discovery.js'
-import { describePeer, isSameEnsemble } from './entries.js'
-import { requester } from './exchange.js'
+import type { MemberState, StoredJoinState } from '../../host/contracts/join-messages.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { bootstrapIdOf, succeeds } from '../../model/members/lineage.ts'
+import { RESTART_CHECK_MS } from '../../model/timing.ts'
+import { within } from '../../platform/waits.ts'
+import type { OpeningContext, Stale } from './context.ts'
+import type { Discovered } from './discovery.ts'
+import { describePeer, isSameEnsemble } from './entries.ts'
+import { requester } from './exchange.ts'
 import {
   addressesIn,
   compareAddresses,
@@ -22,7 +22,7 @@ import {
   type QueryResult,
   SAMPLE_SIZE,
   voterAddresses,
-} from './peer-query.js'
+} from './peer-query.ts'
 
 /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
 export function checkReturn(

@@ -1,8 +1,8 @@
 /** Logs why a peer waits: each new reason or next step once, and a warning every 30 s. A new refusal warns at once. */
-import type { HealthCause } from '../../model/health-causes.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
+import type { HealthCause } from '../../model/health-causes.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
 
 const WARN_EVERY_MS = 30_000
 

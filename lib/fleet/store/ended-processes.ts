@@ -4,14 +4,14 @@
  * - Autopilot removes its member, if that was in memory.
  * - Only a proof that needs no wait counts, and none while the members may have different stores.
  */
-import { silentAfterMs } from '../../core/liveness/liveness.js'
-import { processOf } from '../../core/session/session-password.js'
-import { judgeEnd } from '../../host/process-end.js'
-import { END_CHECK_MS, STORE_RETRY_MS } from '../../model/timing.js'
-import { backOff } from '../../platform/waits.js'
-import { waitingCause } from './fleet-store.js'
-import { partsOf } from './record.js'
-import { type StoreContext, StoreTask } from './store-task.js'
+import { silentAfterMs } from '../../core/liveness/liveness.ts'
+import { processOf } from '../../core/session/session-password.ts'
+import { judgeEnd } from '../../host/process-end.ts'
+import { END_CHECK_MS, STORE_RETRY_MS } from '../../model/timing.ts'
+import { backOff } from '../../platform/waits.ts'
+import { waitingCause } from './fleet-store.ts'
+import { partsOf } from './record.ts'
+import { type StoreContext, StoreTask } from './store-task.ts'
 
 /** A process without sessions delays no lock, and its member may stay away for hours. */
 const WITHOUT_SESSIONS_MS = 10_000

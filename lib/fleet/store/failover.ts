@@ -5,10 +5,10 @@
  * - A leader that has served after that time marks the record with the new timeline. So does a new ensemble.
  * All this assumes that the former primary takes no more writes. docs/internals/store.md has the rules.
  */
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import type { Clock } from '../../platform/clock.js'
-import { type FleetRecord, partsOf, type RecordContent } from './record.js'
-import type { Replacement } from './replacement.js'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { type FleetRecord, partsOf, type RecordContent } from './record.ts'
+import type { Replacement } from './replacement.ts'
 
 export class Failover {
   readonly #clock: Pick<Clock, 'now'>

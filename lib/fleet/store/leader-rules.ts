@@ -1,10 +1,10 @@
 /** What a leader does with the record that it has read, and what it writes. record-keeper.ts performs it. */
 
-import { entriesIn } from '../../host/links/known-members.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
-import type { Found } from './fleet-store.js'
+import { entriesIn } from '../../host/links/known-members.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.ts'
+import type { Found } from './fleet-store.ts'
 import {
   type FleetRecord,
   listsClientPort,
@@ -14,8 +14,8 @@ import {
   type Relation,
   relationOf,
   votingIncarnations,
-} from './record.js'
-import { keptSessions, type SessionFacts } from './sessions/kept-sessions.js'
+} from './record.ts'
+import { keptSessions, type SessionFacts } from './sessions/kept-sessions.ts'
 
 export interface ReviewFacts {
   readonly found: Found

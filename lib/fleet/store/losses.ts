@@ -1,9 +1,9 @@
 /** The record's list of the restores that may have lost writes. Clients and recipes compare their zxids with it. */
-import { bootstrapIdOf, originOf, recoveriesOf, zxidIn } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { LOSSES_MAX, type LossyRestore } from '../../model/messages/durability.js'
-import { earlier, isAfter, ZERO, type Zxid } from '../../model/zxid.js'
-import { haveAllWaited, type RecordContent } from './record.js'
+import { bootstrapIdOf, originOf, recoveriesOf, zxidIn } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { LOSSES_MAX, type LossyRestore } from '../../model/messages/durability.ts'
+import { earlier, isAfter, ZERO, type Zxid } from '../../model/zxid.ts'
+import { haveAllWaited, type RecordContent } from './record.ts'
 
 /** A first start, and a restore by release 0.4, leave only `lossEpoch`. Anything before it may be lost. */
 function lossesIn({ losses = [], lossEpoch = 0, epoch }: RecordContent): readonly LossyRestore[] {

@@ -5,12 +5,12 @@
  * - If another fleet has taken the store, it tells that fleet. Members that have opened since then report that they are
  *   not healthy, so that a rollout stops before it ends the fleet that has the data.
  */
-import { blockingCause, type HealthCause, warningCause } from '../../model/health-causes.js'
-import { addressesIn } from '../join/peer-query.js'
-import type { Found } from './fleet-store.js'
-import { type FleetRecord, type Relation, relationOf } from './record.js'
-import { mayRewriteLostRecord } from './store-permissions.js'
-import { type StoreContext, StoreTask } from './store-task.js'
+import { blockingCause, type HealthCause, warningCause } from '../../model/health-causes.ts'
+import { addressesIn } from '../join/peer-query.ts'
+import type { Found } from './fleet-store.ts'
+import { type FleetRecord, type Relation, relationOf } from './record.ts'
+import { mayRewriteLostRecord } from './store-permissions.ts'
+import { type StoreContext, StoreTask } from './store-task.ts'
 
 /** Longer than several rounds of the other fleet. */
 const TOLD_MS = 30_000

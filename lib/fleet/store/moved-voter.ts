@@ -5,11 +5,11 @@
  * - The write changes nothing else, and a leader drops the address.
  */
 
-import { entriesIn } from '../../host/links/known-members.js'
-import { STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.js'
-import { type FleetRecord, partsOf, relationOf } from './record.js'
-import { StoreTask } from './store-task.js'
-import { keepingWaitedTime } from './waited-time.js'
+import { entriesIn } from '../../host/links/known-members.ts'
+import { STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.ts'
+import { type FleetRecord, partsOf, relationOf } from './record.ts'
+import { StoreTask } from './store-task.ts'
+import { keepingWaitedTime } from './waited-time.ts'
 
 export class MovedVoter extends StoreTask {
   protected override get trigger(): string {

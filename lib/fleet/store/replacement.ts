@@ -3,12 +3,12 @@
  * These are pure functions. ended-voters.ts gathers their facts, and docs/internals/store.md says why they are safe.
  */
 
-import { entriesIn } from '../../host/links/known-members.js'
-import type { EndEvidence } from '../../host/process-end.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import { SIGN_OF_LIFE_MS } from '../../model/timing.js'
-import { named } from '../join/initial-voters.js'
-import { type FleetRecord, haveAllWaited, listsClientPort, partsOf, processIn } from './record.js'
+import { entriesIn } from '../../host/links/known-members.ts'
+import type { EndEvidence } from '../../host/process-end.ts'
+import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
+import { SIGN_OF_LIFE_MS } from '../../model/timing.ts'
+import { named } from '../join/initial-voters.ts'
+import { type FleetRecord, haveAllWaited, listsClientPort, partsOf, processIn } from './record.ts'
 
 export interface ProcessReport {
   readonly end: EndEvidence

@@ -4,15 +4,15 @@
  * - An operator's token stands in for a proof, a lost record or a damaged backup. It names one state of the store.
  */
 
-import type { MemberState } from '../../host/contracts/join-messages.js'
-import { CRC_START, crcText, crcValue } from '../../model/crc32.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import { bootstrapIdField, bootstrapIdOf, originOf } from '../../model/members/lineage.js'
-import { RECORD_READ_MS, RECORD_REPAIR_MS } from '../../model/timing.js'
-import { formatZxid, ZERO } from '../../model/zxid.js'
-import type { StoredBackup } from '../../store/stored-backups.js'
-import type { Found } from './fleet-store.js'
-import { type FleetRecord, relationOf } from './record.js'
+import type { MemberState } from '../../host/contracts/join-messages.ts'
+import { CRC_START, crcText, crcValue } from '../../model/crc32.ts'
+import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
+import { bootstrapIdField, bootstrapIdOf, originOf } from '../../model/members/lineage.ts'
+import { RECORD_READ_MS, RECORD_REPAIR_MS } from '../../model/timing.ts'
+import { formatZxid, ZERO } from '../../model/zxid.ts'
+import type { StoredBackup } from '../../store/stored-backups.ts'
+import type { Found } from './fleet-store.ts'
+import { type FleetRecord, relationOf } from './record.ts'
 
 export interface RestorationFacts {
   readonly found: Found

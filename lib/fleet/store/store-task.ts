@@ -1,11 +1,11 @@
 /** A job of a running member that uses the store. It runs one round at a time, and again after any failure. */
-import { hasCode } from '../../model/errors.js'
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
-import { InvariantViolation } from '../../model/invariant.js'
-import { STORE_RETRY_MS } from '../../model/timing.js'
-import { backOff, jitter, waitFor } from '../../platform/waits.js'
-import type { MemberContext } from '../join/context.js'
-import { causeOfFailure, type FleetStore } from './fleet-store.js'
+import { hasCode } from '../../model/errors.ts'
+import { type HealthCause, warningCause } from '../../model/health-causes.ts'
+import { InvariantViolation } from '../../model/invariant.ts'
+import { STORE_RETRY_MS } from '../../model/timing.ts'
+import { backOff, jitter, waitFor } from '../../platform/waits.ts'
+import type { MemberContext } from '../join/context.ts'
+import { causeOfFailure, type FleetStore } from './fleet-store.ts'
 
 export interface StoreContext extends MemberContext {
   readonly store: FleetStore

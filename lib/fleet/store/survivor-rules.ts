@@ -1,12 +1,12 @@
 /** What a member without a leader does once the other voters have ended, as pure functions. survivor.ts performs it. */
-import { voterSetsOf } from '../../core/quorum/member-lists.js'
-import { quorumInEach } from '../../core/quorum/quorum.js'
-import type { MemberState } from '../../host/contracts/join-messages.js'
-import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { compareZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
-import type { Assessment, Survivor } from '../join/recovery/assessment.js'
-import { type FleetRecord, haveAllWaited, type RecordContent, UNRECORDED_EPOCHS } from './record.js'
+import { voterSetsOf } from '../../core/quorum/member-lists.ts'
+import { quorumInEach } from '../../core/quorum/quorum.ts'
+import type { MemberState } from '../../host/contracts/join-messages.ts'
+import { recoveriesOf, zxidIn } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { compareZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.ts'
+import type { Assessment, Survivor } from '../join/recovery/assessment.ts'
+import { type FleetRecord, haveAllWaited, type RecordContent, UNRECORDED_EPOCHS } from './record.ts'
 
 export interface SurvivorFacts {
   readonly record: FleetRecord

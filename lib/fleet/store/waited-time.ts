@@ -6,15 +6,15 @@
  *   peers that wait together never add theirs up.
  * - An object that is lost, damaged or out of reach only makes the wait longer.
  */
-import { hasCode } from '../../model/errors.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { hasShape, isText, parseAs } from '../../model/members/member-list.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import { pause } from '../../platform/waits.js'
-import { DamagedObjectError } from '../../store/encrypted-store.js'
-import type { FleetStore } from './fleet-store.js'
-import type { FleetRecord } from './record.js'
+import { hasCode } from '../../model/errors.ts'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import { hasShape, isText, parseAs } from '../../model/members/member-list.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { pause } from '../../platform/waits.ts'
+import { DamagedObjectError } from '../../store/encrypted-store.ts'
+import type { FleetStore } from './fleet-store.ts'
+import type { FleetRecord } from './record.ts'
 
 const WAITED = 'waited'
 /** Some buckets take one write a second for each key. */

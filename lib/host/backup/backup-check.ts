@@ -4,19 +4,19 @@
  * - The znodes add up to the digest that the peer had in memory.
  */
 
-import { isCounted, TreeDigest } from '../../core/tree/digest.js'
-import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
-import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
-import { decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
-import { pathState } from '../../model/crc32.js'
-import { hasCode } from '../../model/errors.js'
-import { addDigests, type StateDigest, sameDigest } from '../../model/tree/digest.js'
-import { parentOf, validatePath } from '../../model/tree/path.js'
-import type { StoredZnode } from '../../model/tree/znode.js'
-import { sessionOf } from '../../model/tree/znode.js'
-import { sameZxid, ZERO, zxidToBigint } from '../../model/zxid.js'
-import { damaged } from './backup-frames.js'
-import type { BackupHead, BackupRecord } from './backup-records.js'
+import { isCounted, TreeDigest } from '../../core/tree/digest.ts'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.ts'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.ts'
+import { decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.ts'
+import { pathState } from '../../model/crc32.ts'
+import { hasCode } from '../../model/errors.ts'
+import { addDigests, type StateDigest, sameDigest } from '../../model/tree/digest.ts'
+import { parentOf, validatePath } from '../../model/tree/path.ts'
+import type { StoredZnode } from '../../model/tree/znode.ts'
+import { sessionOf } from '../../model/tree/znode.ts'
+import { sameZxid, ZERO, zxidToBigint } from '../../model/zxid.ts'
+import { damaged } from './backup-frames.ts'
+import type { BackupHead, BackupRecord } from './backup-records.ts'
 
 /** What a backup holds. */
 export interface BackupSummary {

@@ -4,7 +4,7 @@
  * - A length is written twice, so a damaged one is not taken for a truncated file.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
-import { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 export const PREFIX_BYTES = 8
 const TAG_BYTES = 16

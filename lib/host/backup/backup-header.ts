@@ -6,10 +6,10 @@
 
 import { isUtf8 } from 'node:buffer'
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
-import { crc32 } from '../../model/codec/checksum.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isBytes } from '../../model/is-bytes.js'
-import { BackupFrames, damaged, truncated } from './backup-frames.js'
+import { crc32 } from '../../model/codec/checksum.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import { BackupFrames, damaged, truncated } from './backup-frames.ts'
 
 const MAGIC = Buffer.from('vivarium backup\n')
 const VERSION = 1

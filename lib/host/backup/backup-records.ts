@@ -2,8 +2,8 @@
  * The records of a backup as bytes: a head, the znodes in chunks, an end. docs/internals/format.md "Backup".
  * A peer may send a failure instead of a record. A file never contains one.
  */
-import { asBuffer, CborReader } from '../../model/codec/cbor-reader.js'
-import { CborWriter } from '../../model/codec/cbor-writer.js'
+import { asBuffer, CborReader } from '../../model/codec/cbor-reader.ts'
+import { CborWriter } from '../../model/codec/cbor-writer.ts'
 import {
   readChoice,
   readStateDigest,
@@ -11,9 +11,9 @@ import {
   writeChoice,
   writeStateDigest,
   writeZxid,
-} from '../../model/codec/field-codec.js'
-import type { StateDigest } from '../../model/tree/digest.js'
-import type { Zxid } from '../../model/zxid.js'
+} from '../../model/codec/field-codec.ts'
+import type { StateDigest } from '../../model/tree/digest.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 export interface BackupHead {
   readonly kind: 'head'

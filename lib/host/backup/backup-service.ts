@@ -5,16 +5,16 @@
  * - A checkpoint is released when its client has finished, has left, or has been idle for too long.
  */
 
-import { sessionChecksum } from '../../core/session/session-table.js'
-import type { Access } from '../../core/tree/access.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.js'
-import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
-import { subtractFromDigest } from '../../model/tree/digest.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { SnapshotReader } from '../../storage/storage.js'
-import { type BackupFailure, type BackupRecord, encodeBackupRecord } from './backup-records.js'
+import { sessionChecksum } from '../../core/session/session-table.ts'
+import type { Access } from '../../core/tree/access.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.ts'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.ts'
+import { subtractFromDigest } from '../../model/tree/digest.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { SnapshotReader } from '../../storage/storage.ts'
+import { type BackupFailure, type BackupRecord, encodeBackupRecord } from './backup-records.ts'
 
 export interface BackupCaller {
   readonly identities: Identities

@@ -1,8 +1,8 @@
 /** Reads a backup file to its last byte, and verifies all of it. It holds one frame at a time. */
-import { BackupCheck, type BackupSummary, type ZnodeCollector } from './backup-check.js'
-import { damaged, PREFIX_BYTES, truncated } from './backup-frames.js'
-import { HEADER_BYTES, newHeader, openHeader } from './backup-header.js'
-import { decodeBackupRecord } from './backup-records.js'
+import { BackupCheck, type BackupSummary, type ZnodeCollector } from './backup-check.ts'
+import { damaged, PREFIX_BYTES, truncated } from './backup-frames.ts'
+import { HEADER_BYTES, newHeader, openHeader } from './backup-header.ts'
+import { decodeBackupRecord } from './backup-records.ts'
 
 /**
  * @param collected gets every znode. They are valid only if the promise resolves.

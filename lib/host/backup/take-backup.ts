@@ -7,15 +7,15 @@
 
 import { Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { Client } from '../../client/client.js'
-import { badArguments, type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { withJsonForm } from '../../model/json-form.js'
-import { BACKUP_PATHS } from '../../model/messages/peer-paths.js'
-import { withCallers } from '../../platform/caller.js'
-import { BackupCheck, type BackupSummary } from './backup-check.js'
-import { newHeader, secretOf } from './backup-header.js'
-import { decodeBackupRecord } from './backup-records.js'
+import type { Client } from '../../client/client.ts'
+import { badArguments, type CallOptions, checkCallOptions } from '../../client/values/client-options.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import { BACKUP_PATHS } from '../../model/messages/peer-paths.ts'
+import { withCallers } from '../../platform/caller.ts'
+import { BackupCheck, type BackupSummary } from './backup-check.ts'
+import { newHeader, secretOf } from './backup-header.ts'
+import { decodeBackupRecord } from './backup-records.ts'
 
 /** Yields the bytes of the file, and returns its summary. */
 export async function* takeBackup(

@@ -6,19 +6,19 @@
  * - No event contains a secret or a hash of one.
  * - A listener that throws does not affect the peer.
  */
-import type { Audited } from '../../core/effect.js'
-import type { Access } from '../../core/tree/access.js'
-import type { ErrorCode } from '../../model/errors.js'
-import { type PeerId, type SessionId, sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import type { ClientIdentity } from '../../model/messages/response.js'
-import type { Identities } from '../../model/tree/acl.js'
-import { zxidToBigint } from '../../model/zxid.js'
-import { bindContext } from '../../platform/async-context.js'
-import { FailureLog } from '../../platform/failure-log.js'
-import type { Logger } from '../../platform/logger.js'
-import { checkUnawaited, NOT_SUBSCRIBED } from '../../platform/returned-work.js'
-import { queueMicrotask } from '../../platform/timers.js'
+import type { Audited } from '../../core/effect.ts'
+import type { Access } from '../../core/tree/access.ts'
+import type { ErrorCode } from '../../model/errors.ts'
+import { type PeerId, type SessionId, sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import type { ClientIdentity } from '../../model/messages/response.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
+import { bindContext } from '../../platform/async-context.ts'
+import { FailureLog } from '../../platform/failure-log.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { checkUnawaited, NOT_SUBSCRIBED } from '../../platform/returned-work.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
 
 /**
  * One entry of the audit trail.

@@ -1,6 +1,6 @@
 /** The clock of a member's clients. Its wall time is the machine's, unless most members outvote that (C32). */
-import type { Clock } from '../../platform/clock.js'
-import { attachBusNetwork, busNetworkOf } from '../../platform/transport/bus-network.js'
+import type { Clock } from '../../platform/clock.ts'
+import { attachBusNetwork, busNetworkOf } from '../../platform/transport/bus-network.ts'
 
 export interface CorrectedClock extends Omit<Clock, 'afterLoop' | 'takeStall'> {
   /** For a time that other code compares with `Date.now()`. */

@@ -4,13 +4,13 @@
  * within one limit for all clients. An answer that was dropped is computed again.
  */
 
-import type { ChannelHistory, HistoryAnswerPart } from '../../client/channel/znode-history.js'
-import { HISTORY_LIMIT_MAX } from '../../client/channel/znode-history.js'
-import { crc32 } from '../../model/codec/checksum.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { validatePath } from '../../model/tree/path.js'
-import { isZxid } from '../../model/zxid.js'
+import type { ChannelHistory, HistoryAnswerPart } from '../../client/channel/znode-history.ts'
+import { HISTORY_LIMIT_MAX } from '../../client/channel/znode-history.ts'
+import { crc32 } from '../../model/codec/checksum.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { validatePath } from '../../model/tree/path.ts'
+import { isZxid } from '../../model/zxid.ts'
 
 /** In UTF-16 units. A part fits into the smallest usual frame, 1 MiB. */
 const PART_LENGTH = 256 * 1024

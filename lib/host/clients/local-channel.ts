@@ -1,28 +1,28 @@
 /** Attaches clients to the core of a peer in this process, without a socket. */
 
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
-import { StopListeners } from '../../client/channel/channel.js'
-import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
-import { UpdateLocks } from '../../client/channel/update-locks.js'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { type ClientId, isSessionId, type SessionId } from '../../model/ids.js'
-import { isBytes } from '../../model/is-bytes.js'
-import type { AuthRequest } from '../../model/messages/request.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import { type Identities, TRUSTED } from '../../model/tree/acl.js'
-import { isZxid } from '../../model/zxid.js'
-import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
-import { ipIdentities } from '../../platform/auth/authenticator.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { ReportingClient } from '../consumers/attached-consumers.js'
-import type { ClientEffect, Serving } from '../durability/held-answers.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.ts'
+import { StopListeners } from '../../client/channel/channel.ts'
+import { SharedMirrors } from '../../client/channel/shared-mirrors.ts'
+import { UpdateLocks } from '../../client/channel/update-locks.ts'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.ts'
+import { type ClientId, isSessionId, type SessionId } from '../../model/ids.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import type { AuthRequest } from '../../model/messages/request.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import { type Identities, TRUSTED } from '../../model/tree/acl.ts'
+import { isZxid } from '../../model/zxid.ts'
+import type { ConnectionInfo } from '../../platform/auth/auth-scheme.ts'
+import { ipIdentities } from '../../platform/auth/authenticator.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { ReportingClient } from '../consumers/attached-consumers.ts'
+import type { ClientEffect, Serving } from '../durability/held-answers.ts'
 import {
   type AttachmentDependencies,
   type Caller,
   LocalAttachment,
   type LocalChannelDependencies,
   verifyCredentials,
-} from './local-attachment.js'
+} from './local-attachment.ts'
 
 /** Describes the client of a channel. The default is the application itself. */
 export interface ChannelOptions {

@@ -4,7 +4,7 @@
  * in place of the read, and the data replaces the ping's reply.
  */
 
-import { parseAs } from '../../model/members/member-list.js'
+import { parseAs } from '../../model/members/member-list.ts'
 import {
   type ConsumerQuery,
   isCheckQuery,
@@ -12,10 +12,10 @@ import {
   isConsumerQuery,
   isConsumerReport,
   type Question,
-} from '../../model/messages/consumers.js'
-import type { DurabilityReport } from '../../model/messages/durability.js'
-import type { SecretsReport } from '../../model/messages/fleet-secrets.js'
-import { FILTER_LENGTH_MAX, type InspectionKind } from '../../model/messages/inspection.js'
+} from '../../model/messages/consumers.ts'
+import type { DurabilityReport } from '../../model/messages/durability.ts'
+import type { SecretsReport } from '../../model/messages/fleet-secrets.ts'
+import { FILTER_LENGTH_MAX, type InspectionKind } from '../../model/messages/inspection.ts'
 import {
   ANSWER_PATHS,
   BACKUP_PATHS,
@@ -28,17 +28,17 @@ import {
   PEER_PATHS,
   QUESTION_PATHS,
   SECRETS_PATH,
-} from '../../model/messages/peer-paths.js'
-import type { ClientRequest } from '../../model/messages/request.js'
-import { errorResponse, type Response } from '../../model/messages/response.js'
-import { ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import type { BackupCaller, BackupService } from '../backup/backup-service.js'
-import { ClientReports } from '../consumers/attached-consumers.js'
-import { ClientQuestions } from '../consumers/client-questions.js'
-import type { FleetConsumers } from '../consumers/fleet-consumers.js'
-import type { HeldAnswers } from '../durability/held-answers.js'
-import type { Inspect } from '../status/peer-inspection.js'
-import { HistoryReads, type RemoteHistory } from './history-reads.js'
+} from '../../model/messages/peer-paths.ts'
+import type { ClientRequest } from '../../model/messages/request.ts'
+import { errorResponse, type Response } from '../../model/messages/response.ts'
+import { ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.ts'
+import type { BackupCaller, BackupService } from '../backup/backup-service.ts'
+import { ClientReports } from '../consumers/attached-consumers.ts'
+import { ClientQuestions } from '../consumers/client-questions.ts'
+import type { FleetConsumers } from '../consumers/fleet-consumers.ts'
+import type { HeldAnswers } from '../durability/held-answers.ts'
+import type { Inspect } from '../status/peer-inspection.ts'
+import { HistoryReads, type RemoteHistory } from './history-reads.ts'
 
 export interface PeerReadDependencies {
   readonly backups: Pick<BackupService, 'read' | 'end'>

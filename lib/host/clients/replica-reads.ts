@@ -5,14 +5,14 @@
  * - A replica that is damaged, or known to differ from the others, has no state either.
  * - ACLs apply as they are in that state.
  */
-import { NO_NODE } from '../../core/operations/operation.js'
-import type { Access } from '../../core/tree/access.js'
-import type { LookUpRequest } from '../../model/messages/request.js'
-import { errorResponse, type Response, type ResponseAt } from '../../model/messages/response.js'
-import { type Identities, Permission } from '../../model/tree/acl.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { SteppedCore } from '../stepped-core.js'
+import { NO_NODE } from '../../core/operations/operation.ts'
+import type { Access } from '../../core/tree/access.ts'
+import type { LookUpRequest } from '../../model/messages/request.ts'
+import { errorResponse, type Response, type ResponseAt } from '../../model/messages/response.ts'
+import { type Identities, Permission } from '../../model/tree/acl.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import type { SteppedCore } from '../stepped-core.ts'
 
 export class ReplicaReads {
   readonly #core: Pick<SteppedCore, 'replica' | 'status'>

@@ -5,14 +5,14 @@
  * - The result of a look-up is a value. Later writes change only `numChildren` and `cversion` of its `stat`.
  * - A snapshot replaces the whole replica, so each look-up fetches the current one.
  */
-import { type Stat, toStat } from '../../client/values/stat.js'
-import type { DataTree } from '../../core/tree/data-tree.js'
-import { withJsonForm } from '../../model/json-form.js'
-import { sumOfDigest } from '../../model/tree/digest.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { zxidToBigint } from '../../model/zxid.js'
-import type { SteppedCore } from '../stepped-core.js'
+import { type Stat, toStat } from '../../client/values/stat.ts'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import { sumOfDigest } from '../../model/tree/digest.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
+import type { SteppedCore } from '../stepped-core.ts'
 
 /** A znode at the moment of the look-up. */
 export interface ViewedZnode {

@@ -3,10 +3,10 @@
  * ZooKeeper, the client needs every permission on the root (CVE-2025-58457). Each attempt is audited once.
  */
 
-import type { Access } from '../../core/tree/access.js'
-import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
-import type { Authenticator } from '../../platform/auth/authenticator.js'
-import type { Audit } from './audit.js'
+import type { Access } from '../../core/tree/access.ts'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.ts'
+import type { Authenticator } from '../../platform/auth/authenticator.ts'
+import type { Audit } from './audit.ts'
 
 interface RootAccessDependencies {
   readonly authenticator: Pick<Authenticator, 'authenticate'>

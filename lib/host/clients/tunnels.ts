@@ -4,15 +4,15 @@
  * - A member that stops asks its clients to move, and answers their requests in flight first.
  * - The server of ZooKeeper's protocol is created for the first client. If that fails, the next client tries again.
  */
-import { reasonIn } from '../../model/errors.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { encodeRefusal, type Refusal } from '../../platform/transport/handshake.js'
-import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
-import { encodeTunnelHello, isTunnelHello } from '../../platform/transport/tunnel.js'
-import { waitFor } from '../../platform/waits.js'
-import type { Endpoint } from '../contracts/fleet-host.js'
-import { type ResolvedClientPort, resolveClientPort } from '../options/client-port-options.js'
-import type { PeerHost } from '../peer-host.js'
+import { reasonIn } from '../../model/errors.ts'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import { encodeRefusal, type Refusal } from '../../platform/transport/handshake.ts'
+import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.ts'
+import { encodeTunnelHello, isTunnelHello } from '../../platform/transport/tunnel.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { Endpoint } from '../contracts/fleet-host.ts'
+import { type ResolvedClientPort, resolveClientPort } from '../options/client-port-options.ts'
+import type { PeerHost } from '../peer-host.ts'
 
 export interface TunnelServer {
   accept(connection: Connection): ConnectionHandlers

@@ -5,11 +5,11 @@
  * - A client that may have consumers which it has not reported is listed as silent.
  */
 
-import type { Replica } from '../../core/replica.js'
-import { authorOf } from '../../core/session/session-password.js'
-import type { Access } from '../../core/tree/access.js'
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
-import type { SessionId } from '../../model/ids.js'
+import type { Replica } from '../../core/replica.ts'
+import { authorOf } from '../../core/session/session-password.ts'
+import type { Access } from '../../core/tree/access.ts'
+import { type HealthCause, warningCause } from '../../model/health-causes.ts'
+import type { SessionId } from '../../model/ids.ts'
 import {
   type ConsumerList,
   type ConsumerQuery,
@@ -19,14 +19,14 @@ import {
   overlaps,
   type Question,
   refusalOf,
-} from '../../model/messages/consumers.js'
-import type { Identities } from '../../model/tree/acl.js'
-import { isWithin } from '../../model/tree/path.js'
-import type { Clock } from '../../platform/clock.js'
-import type { SteppedCore } from '../stepped-core.js'
-import type { ClientQuestions } from './client-questions.js'
-import { CopyCheck } from './copy-check.js'
-import { QuestionRound } from './question-round.js'
+} from '../../model/messages/consumers.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import { isWithin } from '../../model/tree/path.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { SteppedCore } from '../stepped-core.ts'
+import type { ClientQuestions } from './client-questions.ts'
+import { CopyCheck } from './copy-check.ts'
+import { QuestionRound } from './question-round.ts'
 
 /** A client reports its consumers within this time after it has resumed its session. */
 const REPORTS_DUE_MS = 2000

@@ -4,8 +4,8 @@
  * - An event announces a question, and the client then reads it. So no event has a candidate's data.
  * - The asking client repeats its query until all have answered. The peer needs no timer.
  */
-import type { CandidateZnode, ConsumerAnswer, Question } from '../../model/messages/consumers.js'
-import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
+import type { CandidateZnode, ConsumerAnswer, Question } from '../../model/messages/consumers.ts'
+import { QUESTION_PATHS } from '../../model/messages/peer-paths.ts'
 
 /** For each consumer. The oldest question makes room, and is put again if its query is repeated. */
 const QUESTIONS_MAX = 16

@@ -4,12 +4,12 @@
  * A copy's zxid advances only when its subtree changes. If no znode of the replica was set after that zxid, the copy
  * has them all. If it also has no more znodes than the replica, it has missed no deletion.
  */
-import type { Replica } from '../../core/replica.js'
-import type { Access } from '../../core/tree/access.js'
-import type { ConsumerQuery, ConsumerReport, ConsumerState, Finding } from '../../model/messages/consumers.js'
-import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
-import { isWithin, joinPath } from '../../model/tree/path.js'
-import { later, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
+import type { Replica } from '../../core/replica.ts'
+import type { Access } from '../../core/tree/access.ts'
+import type { ConsumerQuery, ConsumerReport, ConsumerState, Finding } from '../../model/messages/consumers.ts'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.ts'
+import { isWithin, joinPath } from '../../model/tree/path.ts'
+import { later, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.ts'
 
 /** A walk blocks all clients, so one query reads at most this many znodes. */
 const ZNODES_MAX = 100_000

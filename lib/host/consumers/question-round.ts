@@ -1,9 +1,9 @@
 /** Puts the question of one query to the consumers of this peer, and applies the ACLs to its candidate (W18). */
-import type { Replica } from '../../core/replica.js'
-import type { Access } from '../../core/tree/access.js'
-import type { CandidateZnode, ConsumerAnswer, ConsumerState, Question } from '../../model/messages/consumers.js'
-import { type Identities, Permission } from '../../model/tree/acl.js'
-import { isWithin, parentOf } from '../../model/tree/path.js'
+import type { Replica } from '../../core/replica.ts'
+import type { Access } from '../../core/tree/access.ts'
+import type { CandidateZnode, ConsumerAnswer, ConsumerState, Question } from '../../model/messages/consumers.ts'
+import { type Identities, Permission } from '../../model/tree/acl.ts'
+import { isWithin, parentOf } from '../../model/tree/path.ts'
 
 /** The characters of all keys in one member's list, which must fit into a frame. */
 const KEYS_LENGTH_MAX = 192 * 1024

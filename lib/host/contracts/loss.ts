@@ -1,8 +1,8 @@
 /** What members report about their data, and about a lost majority. The fields are part of the wire format. */
-import type { PeerId } from '../../model/ids.js'
-import { isRecoveryId } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Zxid } from '../../model/zxid.js'
+import type { PeerId } from '../../model/ids.ts'
+import { isRecoveryId } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 /** One member's copy of the data. */
 export interface Copy {

@@ -1,13 +1,13 @@
 /** A peer's answer to `durable()`. It never waits, because the client's later requests are held behind it. */
-import { hasVolatileVoter } from '../../model/members/ensemble-config.js'
-import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
-import { MEMBERS_PATH } from '../../model/members/member-list.js'
-import type { DurabilityReport } from '../../model/messages/durability.js'
-import { earlier, type Zxid } from '../../model/zxid.js'
-import type { StoreStatus } from '../contracts/store-status.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { SteppedCore } from '../stepped-core.js'
-import type { UnstoredWrites } from './unstored-writes.js'
+import { hasVolatileVoter } from '../../model/members/ensemble-config.ts'
+import { recoveriesOf, zxidIn } from '../../model/members/lineage.ts'
+import { MEMBERS_PATH } from '../../model/members/member-list.ts'
+import type { DurabilityReport } from '../../model/messages/durability.ts'
+import { earlier, type Zxid } from '../../model/zxid.ts'
+import type { StoreStatus } from '../contracts/store-status.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import type { SteppedCore } from '../stepped-core.ts'
+import type { UnstoredWrites } from './unstored-writes.ts'
 
 interface Reporter {
   readonly options: ResolvedPeerOptions

@@ -7,15 +7,15 @@
  *   While the store is late, its further lasting writes are refused before they take effect.
  */
 
-import type { Effect } from '../../core/effect.js'
-import type { ClientId } from '../../model/ids.js'
-import { STORED_PATH } from '../../model/messages/peer-paths.js'
-import { type ClientRequest, isZnodeWrite, type ZnodeWrite } from '../../model/messages/request.js'
-import { type ErrorResponse, errorResponse, type Response, STORE_REFUSAL } from '../../model/messages/response.js'
-import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { neededBy, needsStore } from './store-rules.js'
-import { STORE_LATE_MS, type UnstoredWrites } from './unstored-writes.js'
+import type { Effect } from '../../core/effect.ts'
+import type { ClientId } from '../../model/ids.ts'
+import { STORED_PATH } from '../../model/messages/peer-paths.ts'
+import { type ClientRequest, isZnodeWrite, type ZnodeWrite } from '../../model/messages/request.ts'
+import { type ErrorResponse, errorResponse, type Response, STORE_REFUSAL } from '../../model/messages/response.ts'
+import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { neededBy, needsStore } from './store-rules.ts'
+import { STORE_LATE_MS, type UnstoredWrites } from './unstored-writes.ts'
 
 const SESSION_SHARE = 1 / 4
 

@@ -3,7 +3,7 @@
  * - A learner that has just asked gets a promise: the leader stores the next lasting txn at its commit, and tells it.
  * - Each `stored` frame renews or ends that promise, so the learner needs no clock to know when it must ask.
  */
-import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+import { isAfter, ZERO, type Zxid } from '../../model/zxid.ts'
 
 /** The promises to a learner end this long after its question. So writes that do not wait cause few groups. */
 export const PROMISE_MS = 250

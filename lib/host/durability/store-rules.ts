@@ -5,12 +5,12 @@
  * - The absence of a container needs the deletes that have emptied it.
  * - A conflict confirms nothing, so its retry need not wait.
  */
-import type { DataTree } from '../../core/tree/data-tree.js'
-import type { CreateRequest, MultiStep, SetAclRequest, ZnodeWrite } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import { sessionOf } from '../../model/tree/znode.js'
-import { later, ZERO, type Zxid } from '../../model/zxid.js'
-import type { UnstoredWrites } from './unstored-writes.js'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import type { CreateRequest, MultiStep, SetAclRequest, ZnodeWrite } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import { sessionOf } from '../../model/tree/znode.ts'
+import { later, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { UnstoredWrites } from './unstored-writes.ts'
 
 type Step = MultiStep | SetAclRequest
 type Changes = Pick<UnstoredWrites, 'changeOf' | 'changeBelow' | 'stateOf' | 'childrenOf'>

@@ -5,14 +5,14 @@
  * - The entry `since` must match the one that the receiver knows. A log without it belongs to another ensemble.
  * - If the log lacks entries or information, the replay stops and reports that.
  */
-import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
-import { hasCode } from '../../model/errors.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { TouchedZnode } from '../../model/tree/znode.js'
-import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
-import { entryBefore, LoggedValues, type LogSource, type Wanted } from './logged-values.js'
-import { type Subscription, transactionOf } from './subscription.js'
-import { loggedChanges } from './txn-changes.js'
+import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.ts'
+import { hasCode } from '../../model/errors.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { TouchedZnode } from '../../model/tree/znode.ts'
+import { isAfter, sameZxid, type Zxid } from '../../model/zxid.ts'
+import { entryBefore, LoggedValues, type LogSource, type Wanted } from './logged-values.ts'
+import { type Subscription, transactionOf } from './subscription.ts'
+import { loggedChanges } from './txn-changes.ts'
 
 export interface LogReplayDependencies extends LogSource {
   /** The last txn that this replica has applied. */

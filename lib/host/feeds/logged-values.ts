@@ -5,10 +5,10 @@
  * - Versions that the replay has passed are cached.
  * - Older ones are looked up in the log one by one. After LOOK_UPS_MAX, scans that read no entry twice take over.
  */
-import type { HistorySummary } from '../../model/messages/log-summary.js'
-import { earlier, isAfter, isAtMost, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
-import { loggedChanges } from './txn-changes.js'
+import type { HistorySummary } from '../../model/messages/log-summary.ts'
+import { earlier, isAfter, isAtMost, sameZxid, type Zxid, zxid } from '../../model/zxid.ts'
+import type { Storage } from '../../storage/storage.ts'
+import { loggedChanges } from './txn-changes.ts'
 
 /** A look-up decodes up to 256 KiB of log: some milliseconds. */
 const LOOK_UPS_MAX = 100

@@ -2,9 +2,9 @@
  * The last replaced states of a leader, for the frames of its journal. A frame adds a few states to the znode history,
  * and finding them in the open piece would encode and decode hundreds.
  */
-import { piecesOf } from '../../model/codec/history-piece.js'
-import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+import { piecesOf } from '../../model/codec/history-piece.ts'
+import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
 
 const BYTES_MAX = 128 * 1024
 /** What a state counts beside its path and data. */

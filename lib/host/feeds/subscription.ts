@@ -11,18 +11,18 @@ import type {
   FollowedZnode,
   FollowOptions,
   SubtreeFeedReceiver,
-} from '../../client/channel/subtree-feed.js'
-import type { Replica } from '../../core/replica.js'
-import type { DataTree } from '../../core/tree/data-tree.js'
-import type { ZooKeeperError } from '../../model/errors.js'
-import { NO_SESSION } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { isTicketPath } from '../../model/tree/ticket-paths.js'
-import type { TouchedZnode, Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+} from '../../client/channel/subtree-feed.ts'
+import type { Replica } from '../../core/replica.ts'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { NO_SESSION } from '../../model/ids.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { isTicketPath } from '../../model/tree/ticket-paths.ts'
+import type { TouchedZnode, Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
 
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
 type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'

@@ -9,22 +9,22 @@
  * - So does every subscription that crosses a lossy restore, live or by a token.
  */
 
-import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
-import type { Input } from '../../core/input.js'
-import type { Replica } from '../../core/replica.js'
-import type { Access } from '../../core/tree/access.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { type LossyRestore, lossesBetween } from '../../model/messages/durability.js'
-import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
-import { parentOf } from '../../model/tree/path.js'
-import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
-import type { Logger } from '../../platform/logger.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import type { DirectoryWatch } from '../log/directory-watch.js'
-import { storageFailed } from '../log/storage-failure.js'
-import { type AppliedTxn, LogReplay, type LogReplayDependencies, RecentTxns } from './log-replay.js'
-import { Subscription } from './subscription.js'
-import { appliedChanges, seenBy } from './txn-changes.js'
+import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.ts'
+import type { Input } from '../../core/input.ts'
+import type { Replica } from '../../core/replica.ts'
+import type { Access } from '../../core/tree/access.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { type LossyRestore, lossesBetween } from '../../model/messages/durability.ts'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { isAfter, sameZxid, type Zxid } from '../../model/zxid.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import type { DirectoryWatch } from '../log/directory-watch.ts'
+import { storageFailed } from '../log/storage-failure.ts'
+import { type AppliedTxn, LogReplay, type LogReplayDependencies, RecentTxns } from './log-replay.ts'
+import { Subscription } from './subscription.ts'
+import { appliedChanges, seenBy } from './txn-changes.ts'
 
 interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
   readonly replica: () => Replica

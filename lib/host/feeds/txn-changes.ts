@@ -5,16 +5,16 @@
  * - `seenBy` is for clients that may not read everything. They see a znode as created or deleted when an ACL change
  *   reveals or hides it.
  */
-import type { CommittedChange } from '../../client/channel/subtree-feed.js'
-import { configData, endsChange } from '../../core/operations/writes/reconfig.js'
-import { CONFIG_PATH } from '../../core/tree/digest.js'
-import { bytesOfList, MEMBERS_PATH } from '../../model/members/member-list.js'
-import type { ReconfigTxn, StepTxn, Txn } from '../../model/messages/txn.js'
-import type { Acl } from '../../model/tree/acl.js'
-import type { TouchedZnode, Znode } from '../../model/tree/znode.js'
-import { type Stat, statFrom } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { CommittedChange } from '../../client/channel/subtree-feed.ts'
+import { configData, endsChange } from '../../core/operations/writes/reconfig.ts'
+import { CONFIG_PATH } from '../../core/tree/digest.ts'
+import { bytesOfList, MEMBERS_PATH } from '../../model/members/member-list.ts'
+import type { ReconfigTxn, StepTxn, Txn } from '../../model/messages/txn.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import type { TouchedZnode, Znode } from '../../model/tree/znode.ts'
+import { type Stat, statFrom } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 
 /** A change as recorded in the log, which names the replaced version but lacks its data. */
 interface LoggedChange {

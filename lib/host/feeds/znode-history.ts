@@ -6,19 +6,19 @@
  * - A client needs READ in the ACL of the requested state, and in the znode's latest ACL.
  */
 
-import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../../client/channel/znode-history.js'
-import type { Replica } from '../../core/replica.js'
-import type { Access } from '../../core/tree/access.js'
-import { copyOfPiece, PieceWriter, piecesAfter, piecesFor, statesIn } from '../../model/codec/history-piece.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { NO_SESSION } from '../../model/ids.js'
-import { type Identities, Permission } from '../../model/tree/acl.js'
-import { coveredSince, WHOLE_TREE } from '../../model/tree/history-coverage.js'
-import type { HistoryImage, HistoryPiece, ReplacedState, ReplacedZnode } from '../../model/tree/history-piece.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
-import { RecentStates } from './recent-states.js'
+import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../../client/channel/znode-history.ts'
+import type { Replica } from '../../core/replica.ts'
+import type { Access } from '../../core/tree/access.ts'
+import { copyOfPiece, PieceWriter, piecesAfter, piecesFor, statesIn } from '../../model/codec/history-piece.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { NO_SESSION } from '../../model/ids.ts'
+import { type Identities, Permission } from '../../model/tree/acl.ts'
+import { coveredSince, WHOLE_TREE } from '../../model/tree/history-coverage.ts'
+import type { HistoryImage, HistoryPiece, ReplacedState, ReplacedZnode } from '../../model/tree/history-piece.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.ts'
+import { RecentStates } from './recent-states.ts'
 
 interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory

@@ -1,3 +1,3 @@
 /** What a peer loads at the first scrape, or for the first list of the admin page. */
-export { answerList } from './lists.js'
-export { workReadings } from './work-readings.js'
+export { answerList } from './lists.ts'
+export { workReadings } from './work-readings.ts'

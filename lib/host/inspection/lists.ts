@@ -4,9 +4,9 @@
  * - A path is shown only to a caller that may list its parent (CVE-2024-23944).
  * - A list has at most ROWS_MAX rows. The search is bounded, since it blocks all clients (CVE-2017-5637).
  */
-import { authorOf } from '../../core/session/session-password.js'
-import type { Access } from '../../core/tree/access.js'
-import type { SessionId } from '../../model/ids.js'
+import { authorOf } from '../../core/session/session-password.ts'
+import type { Access } from '../../core/tree/access.ts'
+import type { SessionId } from '../../model/ids.ts'
 import {
   bySessionWeight,
   type InspectedClient,
@@ -18,10 +18,10 @@ import {
   type PathRows,
   ROWS_MAX,
   type Rows,
-} from '../../model/messages/inspection.js'
-import { type Acl, type Identities, type Identity, Permission } from '../../model/tree/acl.js'
-import { summarizeWork } from '../../model/tree/background-work.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
+} from '../../model/messages/inspection.ts'
+import { type Acl, type Identities, type Identity, Permission } from '../../model/tree/acl.ts'
+import { summarizeWork } from '../../model/tree/background-work.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
 import {
   BUS_CHILDREN,
   busPartOf,
@@ -31,10 +31,10 @@ import {
   headOf,
   isGroupMember,
   type RecipeKind,
-} from '../../model/tree/recipe-marks.js'
-import type { Inspected } from '../status/peer-inspection.js'
-import type { StatusSource } from '../status/status-report.js'
-import { type Indexed, isReadable, readWork } from './work-index.js'
+} from '../../model/tree/recipe-marks.ts'
+import type { Inspected } from '../status/peer-inspection.ts'
+import type { StatusSource } from '../status/status-report.ts'
+import { type Indexed, isReadable, readWork } from './work-index.ts'
 
 /** One search reads at most this many entries, and this many characters of their paths. */
 const ENTRIES_MAX = 100_000

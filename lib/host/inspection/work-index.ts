@@ -4,9 +4,9 @@
  * - It works in slices, so the peer's batches run in between.
  * - It follows the tree only from the first read on, and stops when unread changes outnumber the znodes.
  */
-import type { DataTree } from '../../core/tree/data-tree.js'
-import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.js'
-import type { Acl } from '../../model/tree/acl.js'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.ts'
+import type { Acl } from '../../model/tree/acl.ts'
 import {
   dueTimeOf,
   endOfDelay,
@@ -16,11 +16,11 @@ import {
   queueFigures,
   runsIn,
   type ScheduleRuns,
-} from '../../model/tree/background-work.js'
-import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { childMarks, headOf } from '../../model/tree/recipe-marks.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import type { Clock } from '../../platform/clock.js'
+} from '../../model/tree/background-work.ts'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.ts'
+import { childMarks, headOf } from '../../model/tree/recipe-marks.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import type { Clock } from '../../platform/clock.ts'
 
 /** A change of a child is also a change of its parent, so every change of a recipe shows in one of these. */
 const PARTS = ['entries', 'taken', 'delayed', 'dead', 'paused', 'state']

@@ -4,11 +4,11 @@
  * - The route checks no credentials, so it names only what a client without credentials may read.
  * - All others share the label `other`, with their sum or their worst value. So the alerts cover them too.
  */
-import type { DataTree } from '../../core/tree/data-tree.js'
-import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { type Reading, value } from '../metrics/readings.js'
-import { type Indexed, isReadable, readWork, type WorkClock } from './work-index.js'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { type Reading, value } from '../metrics/readings.ts'
+import { type Indexed, isReadable, readWork, type WorkClock } from './work-index.ts'
 
 const NAMED_MAX = 100
 /** A label reaches the text of alerts, which a direction control would reorder. */

@@ -7,15 +7,15 @@
  * - A member whose link is silent is dialled too, whatever its id (L20).
  * - Other addresses are dialled only in a search. A voter dials all of them, and any other peer a few in each round.
  */
-import type { PeerId } from '../../model/ids.js'
-import { REVERSE_DIAL_MS, SECOND_DIAL_MS } from '../../model/timing.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { KnownMembers } from './known-members.js'
-import type { Link } from './link.js'
-import type { NeededLinks } from './needed-links.js'
-import type { Neighbours } from './neighbours.js'
-import { canDial, isListedInOptions } from './own-address.js'
-import type { Search } from './search.js'
+import type { PeerId } from '../../model/ids.ts'
+import { REVERSE_DIAL_MS, SECOND_DIAL_MS } from '../../model/timing.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import type { KnownMembers } from './known-members.ts'
+import type { Link } from './link.ts'
+import type { NeededLinks } from './needed-links.ts'
+import type { Neighbours } from './neighbours.ts'
+import { canDial, isListedInOptions } from './own-address.ts'
+import type { Search } from './search.ts'
 
 export interface DialTarget {
   /** The member that is expected there. Undefined if any peer may answer. */

@@ -4,17 +4,17 @@
  * - Either one attempt is in flight or one timer is pending. An attempt ends within CONNECT_MS.
  * - stop() leaves no timer and no attempt.
  */
-import { hasCode } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { Random } from '../../model/random.js'
-import { CONNECT_MS, REDIAL_MS_MAX } from '../../model/timing.js'
-import type { Connection } from '../../platform/transport/transport.js'
-import { healthCodeOf, isConnectionRefused } from '../../platform/transport/transport-errors.js'
-import { jitter } from '../../platform/waits.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { DialTarget } from './dial-targets.js'
-import type { LastError } from './link-errors.js'
+import { hasCode } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { Random } from '../../model/random.ts'
+import { CONNECT_MS, REDIAL_MS_MAX } from '../../model/timing.ts'
+import type { Connection } from '../../platform/transport/transport.ts'
+import { healthCodeOf, isConnectionRefused } from '../../platform/transport/transport-errors.ts'
+import { jitter } from '../../platform/waits.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import type { DialTarget } from './dial-targets.ts'
+import type { LastError } from './link-errors.ts'
 
 const FIRST_PAUSE_MS = 50
 const LIVED_MS = 1000

@@ -4,19 +4,19 @@
  * - `committed` only moves to newer versions. Once it is set, the list in the options no longer defines members.
  * - A peer with a fixed list writes no metadata file.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import type { PeerId } from '../../model/ids.js'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
-import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.js'
-import type { Logger } from '../../platform/logger.js'
-import { memberLines } from '../../platform/transport/member-lines.js'
-import type { PeerAddress } from '../../platform/transport/membership-view.js'
-import type { Storage } from '../../storage/storage.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type LastSeenAddress, type MemberMetadata, MemberMetadataWriter, updateLastSeen } from './member-metadata.js'
-import { OldCopyCheck } from './old-copy.js'
-import { isListedInOptions, isWildcard, OwnAddress } from './own-address.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.ts'
+import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { memberLines } from '../../platform/transport/member-lines.ts'
+import type { PeerAddress } from '../../platform/transport/membership-view.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import { type LastSeenAddress, type MemberMetadata, MemberMetadataWriter, updateLastSeen } from './member-metadata.ts'
+import { OldCopyCheck } from './old-copy.ts'
+import { isListedInOptions, isWildcard, OwnAddress } from './own-address.ts'
 
 /** What a peer knows of the members when it starts. */
 export interface RecoveredMembers {

@@ -7,19 +7,19 @@
  * - At most NON_MEMBERS_MAX non-members are accepted.
  */
 
-import type { ErrorCode } from '../../model/errors.js'
-import { causeFields } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import { CONNECT_MS } from '../../model/timing.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { dialTargets, spacingMs } from './dial-targets.js'
-import { Dialers, discard } from './dialer.js'
-import type { KnownMembers } from './known-members.js'
-import type { Link } from './link.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { causeFields } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import { CONNECT_MS } from '../../model/timing.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import { dialTargets, spacingMs } from './dial-targets.ts'
+import { Dialers, discard } from './dialer.ts'
+import type { KnownMembers } from './known-members.ts'
+import type { Link } from './link.ts'
 import {
   hostOf,
   isMisconfigured,
@@ -28,12 +28,12 @@ import {
   lastErrorOf,
   linkErrorOf,
   REDUNDANT,
-} from './link-errors.js'
-import { type Dialled, type HandshakeResult, type JoinRequestHandler, LinkHandshake } from './link-handshake.js'
-import type { MembershipViews } from './membership-views.js'
-import type { NeededLinks } from './needed-links.js'
-import type { Neighbours } from './neighbours.js'
-import { Search } from './search.js'
+} from './link-errors.ts'
+import { type Dialled, type HandshakeResult, type JoinRequestHandler, LinkHandshake } from './link-handshake.ts'
+import type { MembershipViews } from './membership-views.ts'
+import type { NeededLinks } from './needed-links.ts'
+import type { Neighbours } from './neighbours.ts'
+import { Search } from './search.ts'
 
 export interface LinkMakerDependencies {
   readonly options: Pick<

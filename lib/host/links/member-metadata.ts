@@ -5,12 +5,12 @@
  * - No guarantee depends on it. A peer that loses it behaves as if it had never received that information.
  * - One write is in flight at a time, and the newest state is written last.
  */
-import { hasCode } from '../../model/errors.js'
-import { type DynamicConfig, textOfList, textWithList } from '../../model/members/member-list.js'
-import type { Logger } from '../../platform/logger.js'
-import type { PeerAddress } from '../../platform/transport/membership-view.js'
-import type { Storage } from '../../storage/storage.js'
-import type { AddressHistory } from './own-address.js'
+import { hasCode } from '../../model/errors.ts'
+import { type DynamicConfig, textOfList, textWithList } from '../../model/members/member-list.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { PeerAddress } from '../../platform/transport/membership-view.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { AddressHistory } from './own-address.ts'
 
 /**
  * The address and data directory that another peer had at its last link. An entry without an incarnation admits any

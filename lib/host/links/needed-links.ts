@@ -6,9 +6,9 @@
  *   peer reaches the voters of a candidate whose list it lacks.
  * - Until the list is logged, all links are needed.
  */
-import type { PeerId } from '../../model/ids.js'
-import type { KnownMembers } from './known-members.js'
-import type { Link } from './link.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { KnownMembers } from './known-members.ts'
+import type { Link } from './link.ts'
 
 export class NeededLinks {
   readonly #self: PeerId

@@ -8,12 +8,12 @@
  * - Neither does a list from an epoch after that in which the only voter serves. A clone may have begun that epoch.
  *   That needs epochs from the clock, by which an old copy that has just started has the latest one.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import type { PeerId } from '../../model/ids.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { isAfter } from '../../model/zxid.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import { bootstrapIdOf } from '../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { isAfter } from '../../model/zxid.ts'
 
 export function describeOldCopy(peer: PeerId): string {
   return (

@@ -5,8 +5,8 @@
  *   stays, such as the name of a proxy or the address to which the peer is about to move.
  * - It forgets its former addresses once its entry has the current one.
  */
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
 
 export interface AddressHistory {
   /** This peer's addresses since its entry was last correct, oldest first. */

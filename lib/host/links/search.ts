@@ -5,9 +5,9 @@
  * - No timer is left once the search ends.
  */
 
-import { SEARCH_ROUND_MS_MAX, USUAL_ELECTION_MS } from '../../model/timing.js'
-import type { Logger } from '../../platform/logger.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { SEARCH_ROUND_MS_MAX, USUAL_ELECTION_MS } from '../../model/timing.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
 
 interface SearchDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
   readonly logger: Logger

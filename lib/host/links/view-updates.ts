@@ -7,10 +7,10 @@
  * - A peer with a leader gets later lists from its log. A peer without one gets them here, after a pause.
  * - A peer that closes tells the removed members in any case (links.ts).
  */
-import type { PeerId } from '../../model/ids.js'
-import { compareLists } from '../../model/members/member-list.js'
-import type { MembershipView } from '../../platform/transport/membership-view.js'
-import type { Link } from './link.js'
+import type { PeerId } from '../../model/ids.ts'
+import { compareLists } from '../../model/members/member-list.ts'
+import type { MembershipView } from '../../platform/transport/membership-view.ts'
+import type { Link } from './link.ts'
 
 type Changing = Pick<MembershipView, 'list' | 'left' | 'moved' | 'unneeded'>
 

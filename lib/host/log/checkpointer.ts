@@ -8,15 +8,15 @@
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
  */
-import type { Effect } from '../../core/effect.js'
-import type { Input } from '../../core/input.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { HistoryPiece } from '../../model/tree/history-piece.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Storage } from '../../storage/storage.js'
-import type { ZnodeHistoryService } from '../feeds/znode-history.js'
-import type { LogBudget } from './log-budget.js'
-import { storageFailed } from './storage-failure.js'
+import type { Effect } from '../../core/effect.ts'
+import type { Input } from '../../core/input.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { HistoryPiece } from '../../model/tree/history-piece.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { ZnodeHistoryService } from '../feeds/znode-history.ts'
+import type { LogBudget } from './log-budget.ts'
+import { storageFailed } from './storage-failure.ts'
 
 type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
 

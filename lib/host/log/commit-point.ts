@@ -2,9 +2,9 @@
  * Carries the commit point over a restart (D11): hands it to the store, and reports when the core has applied the log
  * up to the one from the last run.
  */
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
-import type { SteppedCore } from '../stepped-core.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { SteppedCore } from '../stepped-core.ts'
 
 export class CommitPoint {
   /** Resolves when the replica has everything that was known to be committed at the start, or the peer stops. */

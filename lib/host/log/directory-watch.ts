@@ -5,14 +5,14 @@
  * - Once the storage has failed, the files count as missing until the peer stops, even if they come back.
  * - A check that fails changes nothing. Nothing is reported after stop().
  */
-import type { Input } from '../../core/input.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
-import { DISK_POLL_MS, FULL_CHECK_MS } from '../../model/timing.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import { scheduleCheck } from '../../platform/waits.js'
-import type { WatchedStorage } from '../../storage/storage.js'
+import type { Input } from '../../core/input.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { type HealthCause, warningCause } from '../../model/health-causes.ts'
+import { DISK_POLL_MS, FULL_CHECK_MS } from '../../model/timing.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { scheduleCheck } from '../../platform/waits.ts'
+import type { WatchedStorage } from '../../storage/storage.ts'
 
 /** Appends share one check for this long. So a write that begins this soon after a deletion can be acknowledged. */
 export const APPEND_CHECK_MS = 100

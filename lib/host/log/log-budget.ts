@@ -7,10 +7,10 @@
  * - So does a leader while it syncs a learner. Otherwise the log after a slow snapshot would be gone, and the learner
  *   would get one snapshot after another.
  */
-import type { DataTree } from '../../core/tree/data-tree.js'
-import { treeBytesOf } from '../../model/tree/replica-image.js'
-import type { Clock } from '../../platform/clock.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { DataTree } from '../../core/tree/data-tree.ts'
+import { treeBytesOf } from '../../model/tree/replica-image.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
 
 const KEPT_BYTES_MIN = 8 * 1024 * 1024
 /** A learner that lacks more log than this share of the tree is faster with a snapshot. */

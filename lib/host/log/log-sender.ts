@@ -6,19 +6,19 @@
  * - At the end the core gets the last zxid sent. It asks for the rest, or joins the learner to the broadcast.
  */
 
-import type { Effect } from '../../core/effect.js'
-import type { Input } from '../../core/input.js'
-import { encodeHistory, SNAPSHOT_HISTORY_BYTES } from '../../model/codec/history-image.js'
-import { hasCode } from '../../model/errors.js'
-import type { LinkId } from '../../model/ids.js'
-import type { PeerMessage } from '../../model/messages/messages.js'
-import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
-import type { ZnodeHistoryService } from '../feeds/znode-history.js'
-import { DamagedCheckpoint } from './checkpoint-reads.js'
-import type { DirectoryWatch } from './directory-watch.js'
-import type { LogBudget } from './log-budget.js'
-import { storageFailed } from './storage-failure.js'
+import type { Effect } from '../../core/effect.ts'
+import type { Input } from '../../core/input.ts'
+import { encodeHistory, SNAPSHOT_HISTORY_BYTES } from '../../model/codec/history-image.ts'
+import { hasCode } from '../../model/errors.ts'
+import type { LinkId } from '../../model/ids.ts'
+import type { PeerMessage } from '../../model/messages/messages.ts'
+import { isAfter, isAtMost, type Zxid } from '../../model/zxid.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { ZnodeHistoryService } from '../feeds/znode-history.ts'
+import { DamagedCheckpoint } from './checkpoint-reads.ts'
+import type { DirectoryWatch } from './directory-watch.ts'
+import type { LogBudget } from './log-budget.ts'
+import { storageFailed } from './storage-failure.ts'
 
 type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
 type SnapshotEffect = Extract<Effect, { readonly kind: 'sendSnapshot' }>

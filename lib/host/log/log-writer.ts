@@ -6,12 +6,12 @@
  * - One operation runs at a time, and they complete in order.
  * - The first error is reported as one `storageFailed`. Neither another write nor a completion follows.
  */
-import type { Effect } from '../../core/effect.js'
-import type { Input } from '../../core/input.js'
-import { invariant, unreachable } from '../../model/invariant.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { Storage } from '../../storage/storage.js'
-import { storageFailed } from './storage-failure.js'
+import type { Effect } from '../../core/effect.ts'
+import type { Input } from '../../core/input.ts'
+import { invariant, unreachable } from '../../model/invariant.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { Storage } from '../../storage/storage.ts'
+import { storageFailed } from './storage-failure.ts'
 
 type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>
 export type LogOperation = Kind<'append'> | Kind<'truncate'> | Kind<'saveEpochs'> | Kind<'installSnapshot'>

@@ -6,15 +6,15 @@
  * - The member list in the options is used only if the peer knows of no logged one.
  */
 
-import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { type DynamicConfig, MEMBERS_PATH } from '../../model/members/member-list.js'
-import { storedVoterSets } from '../../model/messages/log-summary.js'
-import type { Recovered, Storage } from '../../storage/storage.js'
-import { entriesIn, newestOf, type RecoveredMembers } from '../links/known-members.js'
-import { readMemberMetadata } from '../links/member-metadata.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import { type DynamicConfig, MEMBERS_PATH } from '../../model/members/member-list.ts'
+import { storedVoterSets } from '../../model/messages/log-summary.ts'
+import type { Recovered, Storage } from '../../storage/storage.ts'
+import { entriesIn, newestOf, type RecoveredMembers } from '../links/known-members.ts'
+import { readMemberMetadata } from '../links/member-metadata.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
 
 type RecoveryOptions = Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'transport'>
 

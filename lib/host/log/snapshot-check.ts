@@ -2,16 +2,16 @@
  * Compares the chunks of a snapshot with its digest, without building a tree. The chunks may come in any order.
  * The checksums of single entries cannot show that an entry is missing, or that a deleted one has returned.
  */
-import { sessionChecksum } from '../../core/session/session-table.js'
-import { DigestSum, isCounted, TreeDigest } from '../../core/tree/digest.js'
-import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
-import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
-import { pathState } from '../../model/crc32.js'
-import { hasCode } from '../../model/errors.js'
-import { addDigests, sameDigest } from '../../model/tree/digest.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { SnapshotHeader } from '../../storage/storage.js'
+import { sessionChecksum } from '../../core/session/session-table.ts'
+import { DigestSum, isCounted, TreeDigest } from '../../core/tree/digest.ts'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.ts'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.ts'
+import { pathState } from '../../model/crc32.ts'
+import { hasCode } from '../../model/errors.ts'
+import { addDigests, sameDigest } from '../../model/tree/digest.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import type { SnapshotHeader } from '../../storage/storage.ts'
 
 const FROM_THE_START: readonly string[] = SYSTEM_PATHS
 

@@ -1,11 +1,11 @@
 /** Reports failures of the store to the core. It stops on `storageFailed` (D2), and continues on `historyLost`. */
-import type { Input } from '../../core/input.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { causeFields } from '../../model/health-causes.js'
-import { formatZxid } from '../../model/zxid.js'
-import type { Logger } from '../../platform/logger.js'
-import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
-import type { RecentEvents } from '../monitors/recent-events.js'
+import type { Input } from '../../core/input.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { causeFields } from '../../model/health-causes.ts'
+import { formatZxid } from '../../model/zxid.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { LostHistory, Recovered, Storage } from '../../storage/storage.ts'
+import type { RecentEvents } from '../monitors/recent-events.ts'
 
 export function storageFailed(error: unknown): Input {
   const code = error instanceof ZooKeeperError ? error.code : 'STORAGE_FAILED'

@@ -6,15 +6,15 @@
  * - An epoch or a truncation always needs the storage.
  * - A learner stops rather than acknowledge new data. Its leader has taken that write, so it has its directory.
  */
-import { needsSpace } from '../../core/operations/operations.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import { LEARNER_GRACE_MS } from '../../model/timing.js'
-import type { ReplicaChanges } from '../../model/tree/replica-image.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
-import type { SteppedCore } from '../stepped-core.js'
-import type { DirectoryWatch } from './directory-watch.js'
+import { needsSpace } from '../../core/operations/operations.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import { LEARNER_GRACE_MS } from '../../model/timing.ts'
+import type { ReplicaChanges } from '../../model/tree/replica-image.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import type { Storage } from '../../storage/storage.ts'
+import type { SteppedCore } from '../stepped-core.ts'
+import type { DirectoryWatch } from './directory-watch.ts'
 
 type Calls = 'append' | 'truncate' | 'saveEpochs' | 'checkpoint'
 /** What the log writer and the checkpointer call. */

@@ -6,13 +6,13 @@
  * - Passwords of sessions are left out.
  */
 
-import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
-import { decodeSnapshotChunk } from '../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.js'
-import type { SessionId } from '../../model/ids.js'
-import type { Znode } from '../../model/tree/znode.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { SnapshotReader } from '../../storage/storage.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.ts'
+import { decodeSnapshotChunk } from '../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.ts'
+import type { SessionId } from '../../model/ids.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { SnapshotReader } from '../../storage/storage.ts'
 
 type StateEntry =
   | { readonly kind: 'node'; readonly path: string; readonly znode: Znode }

@@ -6,14 +6,14 @@
  * - The change is conditional on the version of the list, so it overwrites no other change.
  */
 
-import { hasCode } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { backOff } from '../../platform/waits.js'
-import { hostOf } from '../links/link-errors.js'
-import type { Move } from '../links/own-address.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
+import { hasCode } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { backOff } from '../../platform/waits.ts'
+import { hostOf } from '../links/link-errors.ts'
+import type { Move } from '../links/own-address.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.ts'
 
 type CorrectionOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'clock'>
 

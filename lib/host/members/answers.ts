@@ -5,13 +5,13 @@
  * - Only a round trip counts: the acknowledgement of a later proposal, or the pong of a later ping.
  * - It sends nothing. The session of the change is such a proposal, unless sessions are local.
  */
-import { quorumOf } from '../../core/quorum/quorum.js'
-import type { PeerId } from '../../model/ids.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
-import type { Clock } from '../../platform/clock.js'
-import { backOff, pause } from '../../platform/waits.js'
-import type { MemberHost } from './member-changes.js'
+import { quorumOf } from '../../core/quorum/quorum.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { isAfter, type Zxid } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { backOff, pause } from '../../platform/waits.ts'
+import type { MemberHost } from './member-changes.ts'
 
 /** An acknowledgement changes no status, so the leader looks again after a pause that doubles up to this. */
 const LOOK_MS_MAX = 50

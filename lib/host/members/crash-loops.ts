@@ -4,8 +4,8 @@
  * - A graceful stop never counts, so a first start and a rollout wait for nothing.
  * - Only a leader counts. The next one begins again.
  */
-import type { PeerId } from '../../model/ids.js'
-import type { Situation } from './voter-safety.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { Situation } from './voter-safety.ts'
 
 /** A crash within this time of a start is early, and counts for this long. It exceeds a supervisor's back-off. */
 export const CRASH_LOOP_MS = 600_000

@@ -5,15 +5,15 @@
  * - A swap is a single change, so the number of voters stays the same throughout.
  * - The change is conditional on the version of the list that it was computed from.
  */
-import type { PeerId } from '../../model/ids.js'
-import { changedMembers } from '../../model/members/changed-members.js'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-import { isExpected, type Plan, rules } from './rules.js'
-import { EnsembleHealth, idsOf, isStandby, isTemporary, named, type Situation, without } from './voter-safety.js'
-import { asStandby } from './voter-selection.js'
+import type { PeerId } from '../../model/ids.ts'
+import { changedMembers } from '../../model/members/changed-members.ts'
+import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { ResolvedAutopilot } from '../options/autopilot-options.ts'
+import { isExpected, type Plan, rules } from './rules.ts'
+import { EnsembleHealth, idsOf, isStandby, isTemporary, named, type Situation, without } from './voter-safety.ts'
+import { asStandby } from './voter-selection.ts'
 
 export interface Step {
   readonly change: { readonly join: readonly Member[]; readonly leave: readonly PeerId[]; readonly version: Zxid }

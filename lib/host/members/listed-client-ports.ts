@@ -3,10 +3,10 @@
  * - This applies only if its entry in the options names the port at which it listens. Any other port is a proxy's.
  * - A member that was added through `join` reports its own ports.
  */
-import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
-import { hostAndPortOf } from '../../model/members/server-lines.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { MemberHost } from './member-changes.js'
+import type { EnsembleConfig } from '../../model/members/ensemble-config.ts'
+import { hostAndPortOf } from '../../model/members/server-lines.ts'
+import type { ResolvedPeerOptions } from '../options/peer-options.ts'
+import type { MemberHost } from './member-changes.ts'
 
 export function followListedPorts(
   host: Pick<MemberHost, 'core' | 'onChange'>,

@@ -4,9 +4,9 @@
  * - A member without that name is on the machine of any other member at its host.
  * - No name is resolved. So a machine with several addresses, or with containers, counts several times.
  */
-import type { PeerId } from '../../model/ids.js'
-import { hostAndPortOf, isWildcard } from '../../model/members/server-lines.js'
-import { formatAddress, parseAddress } from '../../model/tree/ip-address.js'
+import type { PeerId } from '../../model/ids.ts'
+import { hostAndPortOf, isWildcard } from '../../model/members/server-lines.ts'
+import { formatAddress, parseAddress } from '../../model/tree/ip-address.ts'
 
 export interface Location {
   readonly id: PeerId

@@ -5,11 +5,11 @@
  * - A voter that has restarted, or was cut off for long, continues with the durations of another voter.
  * - Only time counts in which this peer ran and had a leader. So no stall or election adds to a member's absence.
  */
-import type { MemberLiveness } from '../../core/peer-status.js'
-import type { Quorum } from '../../core/quorum/quorum.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import type { MemberDurations } from '../../platform/transport/autopilot-notice.js'
+import type { MemberLiveness } from '../../core/peer-status.ts'
+import type { Quorum } from '../../core/quorum/quorum.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import type { MemberDurations } from '../../platform/transport/autopilot-notice.ts'
 
 /** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
 export const EXPECTED_MS = 1000

@@ -1,7 +1,7 @@
 /** The rules of autopilot that let a fleet survive the loss of a node. rules.ts has their place among the others. */
-import type { Member } from '../../model/members/ensemble-config.js'
-import { type EnsembleHealth, nodesOf, without } from './voter-safety.js'
-import { keepsZones, votesInService, votesInZone, votesOnNode, withMore, withSuccessors } from './voter-selection.js'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { type EnsembleHealth, nodesOf, without } from './voter-safety.ts'
+import { keepsZones, votesInService, votesInZone, votesOnNode, withMore, withSuccessors } from './voter-selection.ts'
 
 const TWO_NODES = 'the members run on two nodes, and one of those would have the majority of 3 voters'
 const NO_THIRD_NODE = 'a third voter needs a third node. On two nodes, each has one vote, and the store breaks a tie'

@@ -5,10 +5,10 @@
  *   is a single voter: any standby takes over while it restarts.
  * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
  */
-import type { Member } from '../../model/members/ensemble-config.js'
-import { EXPECTED_MS } from './member-health.js'
-import { shrinkToTwo, spreadNodes } from './node-rules.js'
-import { type EnsembleHealth, isStandby, named, without } from './voter-safety.js'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { EXPECTED_MS } from './member-health.ts'
+import { shrinkToTwo, spreadNodes } from './node-rules.ts'
+import { type EnsembleHealth, isStandby, named, without } from './voter-safety.ts'
 import {
   keepsNodes,
   keepsZones,
@@ -21,7 +21,7 @@ import {
   votesInZone,
   withMore,
   withSuccessors,
-} from './voter-selection.js'
+} from './voter-selection.ts'
 
 export interface Plan {
   readonly voters: readonly Member[]

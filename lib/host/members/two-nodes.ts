@@ -6,10 +6,10 @@
  * - A single failed call changes nothing, and neither does a rollout that passes through one node or three.
  * - Every member observes the list, because a rollout makes a new member the leader.
  */
-import type { PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.js'
-import { isStandby, nodesOf, type TwoVoters } from './voter-safety.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.ts'
+import { isStandby, nodesOf, type TwoVoters } from './voter-safety.ts'
 
 /** The store counts as failed after this time. */
 const FAILED_MS = 2000

@@ -4,14 +4,14 @@
  * A member that leaves or stops counts as failed, because its process is about to exit.
  */
 
-import { quorumAmong } from '../../core/quorum/quorum.js'
-import { namedIds, type PeerId } from '../../model/ids.js'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Intent } from '../../platform/transport/autopilot-notice.js'
-import type { StoreStatus } from '../contracts/store-status.js'
-import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-import { EXPECTED_MS, type MemberHealth } from './member-health.js'
+import { quorumAmong } from '../../core/quorum/quorum.ts'
+import { namedIds, type PeerId } from '../../model/ids.ts'
+import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import type { Intent } from '../../platform/transport/autopilot-notice.ts'
+import type { StoreStatus } from '../contracts/store-status.ts'
+import type { ResolvedAutopilot } from '../options/autopilot-options.ts'
+import { EXPECTED_MS, type MemberHealth } from './member-health.ts'
 
 /** Most jobs, and most processes that fail at their start, end sooner. */
 const LONG_RUN_MS = 30_000

@@ -10,8 +10,8 @@
  *   passed that one, whereas the oldest is still to restart, and would hand the vote on again.
  * - Where another voter will do, the leader keeps its vote, which saves an election.
  */
-import type { Member } from '../../model/members/ensemble-config.js'
-import { type EnsembleHealth, isTemporary, nodesOf, without } from './voter-safety.js'
+import type { Member } from '../../model/members/ensemble-config.ts'
+import { type EnsembleHealth, isTemporary, nodesOf, without } from './voter-safety.ts'
 
 export function votesInZone(voters: readonly Member[], { zone }: Member): number {
   return voters.filter(voter => voter.zone === zone).length

@@ -2,7 +2,7 @@
  * The writes of the last five minutes and their latency, for the admin page. A page that opens after an incident
  * still shows it. The meter sets no timer: a step ends with the first batch after it, or when the meter is read.
  */
-import { ACTIVITY_STEP_MS, type Activity } from '../../model/messages/inspection.js'
+import { ACTIVITY_STEP_MS, type Activity } from '../../model/messages/inspection.ts'
 
 const STEPS_MAX = 300_000 / ACTIVITY_STEP_MS
 

@@ -4,10 +4,10 @@
  * The stage `log` lasts from the effect `append` until the entry is durable on this peer. Every member measures it,
  * also for the writes of other members' clients.
  */
-import type { Proposal } from '../../model/messages/txn.js'
-import type { ActivityStep } from './activity-meter.js'
-import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
-import { Sampler } from './sampler.js'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { ActivityStep } from './activity-meter.ts'
+import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.ts'
+import { Sampler } from './sampler.ts'
 
 interface Timed {
   readonly op: number

@@ -2,12 +2,12 @@
  * The counters and histograms of a running peer. A peer with `metrics: false` has none.
  * A meter is passive: it sets no timer, and no decision of the peer depends on it.
  */
-import { ActivityMeter } from './activity-meter.js'
-import { LogMeter } from './log-meter.js'
-import { type Reading, value } from './readings.js'
-import { RequestMeter } from './request-meter.js'
-import { RoleMeter } from './role-meter.js'
-import { REFILL_MS } from './sampler.js'
+import { ActivityMeter } from './activity-meter.ts'
+import { LogMeter } from './log-meter.ts'
+import { type Reading, value } from './readings.ts'
+import { RequestMeter } from './request-meter.ts'
+import { RoleMeter } from './role-meter.ts'
+import { REFILL_MS } from './sampler.ts'
 
 export class Meters {
   readonly activity = new ActivityMeter()

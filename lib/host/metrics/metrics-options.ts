@@ -9,8 +9,8 @@ import {
   optionErrors,
   throwIfAny,
   withInherited,
-} from '../../platform/option-checks.js'
-import { type MetricLabels, OWN_LABELS } from './catalog.js'
+} from '../../platform/option-checks.ts'
+import { type MetricLabels, OWN_LABELS } from './catalog.ts'
 
 /**
  * Options of `peer.metrics`.

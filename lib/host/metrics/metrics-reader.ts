@@ -3,17 +3,17 @@
  * runtime of this thread, and lost leases. Status and health are included even if the peer has failed or its thread
  * does not respond.
  */
-import type { BusMeter, BusReport } from '../../client/session/bus-meter.js'
-import type { LeaseLoss } from '../../client/session/client-internals.js'
-import { type Health, healthCodes } from '../../model/health-causes.js'
-import type { Clock } from '../../platform/clock.js'
-import type { RunningPeer } from '../running-peer.js'
-import type { StatusReport } from '../status/status-report.js'
-import type { Metrics } from './catalog.js'
-import { checkMetricsOptions, type MetricsOptions } from './metrics-options.js'
-import { prometheusText } from './prometheus-text.js'
-import { metricsOf, type Reading, value } from './readings.js'
-import { RuntimeMeter } from './runtime-meter.js'
+import type { BusMeter, BusReport } from '../../client/session/bus-meter.ts'
+import type { LeaseLoss } from '../../client/session/client-internals.ts'
+import { type Health, healthCodes } from '../../model/health-causes.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { RunningPeer } from '../running-peer.ts'
+import type { StatusReport } from '../status/status-report.ts'
+import type { Metrics } from './catalog.ts'
+import { checkMetricsOptions, type MetricsOptions } from './metrics-options.ts'
+import { prometheusText } from './prometheus-text.ts'
+import { metricsOf, type Reading, value } from './readings.ts'
+import { RuntimeMeter } from './runtime-meter.ts'
 
 type Source = Pick<RunningPeer, 'readings' | 'reports' | 'status' | 'health' | 'lifecycle' | 'onChange'>
 

@@ -6,16 +6,16 @@
  * ZooKeeper: the gauges of ZooKeeperServer and its leader.
  */
 
-import { votersOf } from '../../model/members/ensemble-config.js'
-import type { HistorySummary } from '../../model/messages/log-summary.js'
-import { DISK_READING_MS, WORK_READING_MS } from '../../model/timing.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import { type LeaderGauges, leaderGauges, type PeerGauges, peerGauges } from '../status/peer-figures.js'
-import type { StatusSource } from '../status/status-report.js'
-import { type Reading, value } from './readings.js'
-import { TimedRead } from './timed-read.js'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import type { HistorySummary } from '../../model/messages/log-summary.ts'
+import { DISK_READING_MS, WORK_READING_MS } from '../../model/timing.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { type LeaderGauges, leaderGauges, type PeerGauges, peerGauges } from '../status/peer-figures.ts'
+import type { StatusSource } from '../status/status-report.ts'
+import { type Reading, value } from './readings.ts'
+import { TimedRead } from './timed-read.ts'
 
 /** The counters of the client port. */
 export interface PortCounts {

@@ -5,7 +5,7 @@
  * - A ZooKeeper name that breaks the naming rules of its type is `untyped`, so that `promtool` accepts it.
  * opentelemetry/metrics.ts reports the same series.
  */
-import type { Metric, MetricLabels, Metrics } from './catalog.js'
+import type { Metric, MetricLabels, Metrics } from './catalog.ts'
 
 export type Series = readonly [suffix: '' | '_bucket' | '_sum' | '_count', labels: MetricLabels, value: number]
 

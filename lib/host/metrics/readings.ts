@@ -6,7 +6,7 @@ import {
   type MetricName,
   type Metrics,
   type ValueSample,
-} from './catalog.js'
+} from './catalog.ts'
 
 type Sample = ValueSample | DistributionSample
 export type Reading = readonly [name: MetricName, sample: Sample]

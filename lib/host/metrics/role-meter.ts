@@ -2,8 +2,8 @@
  * Counts and times the elections and synchronizations of a peer, from its status changes. A peer starts in an election.
  * A synchronization counts when it is complete.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import { Histogram, histogram, type Reading, summary, value } from './readings.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import { Histogram, histogram, type Reading, summary, value } from './readings.ts'
 
 type Method = 'diff' | 'truncate' | 'snapshot'
 

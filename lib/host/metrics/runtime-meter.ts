@@ -6,8 +6,8 @@
  */
 import { constants, type PerformanceEntry, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
-import type { Clock } from '../../platform/clock.js'
-import { Histogram, histogram, type Reading, value } from './readings.js'
+import type { Clock } from '../../platform/clock.ts'
+import { Histogram, histogram, type Reading, value } from './readings.ts'
 
 const SAMPLE_MS = 50
 

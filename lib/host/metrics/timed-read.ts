@@ -4,8 +4,8 @@
  * - At most one read is in flight. Concurrent callers share its result.
  * - A caller that times out leaves no state behind.
  */
-import type { Clock } from '../../platform/clock.js'
-import { waitFor } from '../../platform/waits.js'
+import type { Clock } from '../../platform/clock.ts'
+import { waitFor } from '../../platform/waits.ts'
 
 export class TimedRead<T> {
   readonly #clock: Pick<Clock, 'schedule'>

@@ -4,10 +4,10 @@
  * - It reviews the heap after each full collection of V8, and needs no timer.
  * - It never collects, and refuses nothing.
  */
-import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
-import type { Logger } from '../../platform/logger.js'
-import type { MemoryGauge } from '../../platform/memory-gauge.js'
-import { figures, HEAP_RESUMES_BELOW, warningBytes } from './memory-watch.js'
+import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { MemoryGauge } from '../../platform/memory-gauge.ts'
+import { figures, HEAP_RESUMES_BELOW, warningBytes } from './memory-watch.ts'
 
 export class ApplicationHeap {
   readonly #logger: Logger

@@ -7,11 +7,11 @@
  * - If the storage fails during a measurement, measuring stops along with the peer.
  * - Each cause is logged at most once a minute.
  */
-import { causeFields, type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { PoolSampler } from '../../platform/pool-sampler.js'
+import { causeFields, type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { PoolSampler } from '../../platform/pool-sampler.ts'
 
 /** The maxima of the last 10 s, in milliseconds; 0 if nothing was written. */
 export interface CommitTimes {

@@ -8,16 +8,16 @@
  *   the ensemble without it.
  * - A member tells each new link what it remembers, and all links of a new crash. So the list outlasts a rollout.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import type { PeerId } from '../../model/ids.js'
-import { mergedCrashes } from '../../model/members/crashes.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { succeeds } from '../../model/members/lineage.js'
-import type { Crash } from '../../model/messages/inspection.js'
-import type { Clock } from '../../platform/clock.js'
-import { encodeReportFrame, type WitnessFrame } from '../../platform/transport/report-frame.js'
-import type { Link } from '../links/link.js'
-import type { Neighbours } from '../links/neighbours.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { mergedCrashes } from '../../model/members/crashes.ts'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import { succeeds } from '../../model/members/lineage.ts'
+import type { Crash } from '../../model/messages/inspection.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { encodeReportFrame, type WitnessFrame } from '../../platform/transport/report-frame.ts'
+import type { Link } from '../links/link.ts'
+import type { Neighbours } from '../links/neighbours.ts'
 
 const KEPT_MS = 86_400_000
 const CRASHES_MAX = 20

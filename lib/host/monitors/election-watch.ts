@@ -2,10 +2,10 @@
  * Reports repeated elections. One counts if this peer lost its own leadership, or left a leader that was silent.
  * A leader that stops closes its links, so a rolling restart is no reason for a warning.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Clock } from '../../platform/clock.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Clock } from '../../platform/clock.ts'
 
 const ELECTIONS_MIN = 3
 const WINDOW_MINUTES = 5

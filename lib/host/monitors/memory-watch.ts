@@ -4,14 +4,14 @@
  * - Garbage causes no refusal: only the figure after a collection that this class has asked for begins one.
  * - It never collects in the application's thread, and refuses nothing for that heap.
  */
-import type { Input, MemoryLevel } from '../../core/input.js'
-import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.js'
-import { scheduleCheck } from '../../platform/waits.js'
-import { RESIDENT_REFUSES, ResidentLimit } from './resident-limit.js'
+import type { Input, MemoryLevel } from '../../core/input.ts'
+import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.ts'
+import { scheduleCheck } from '../../platform/waits.ts'
+import { RESIDENT_REFUSES, ResidentLimit } from './resident-limit.ts'
 
 // Shares of the heap. V8 collects at the latest halfway to the limit, so the warning comes before the refusal.
 const HEAP_WARNS = 0.6

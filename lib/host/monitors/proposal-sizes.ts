@@ -2,8 +2,8 @@
  * The encoded sizes of the proposals of one epoch (ZooKeeper: Leader's proposalStats). In its own epoch, a leader's log
  * holds only its own proposals. Sizes are counted when a group is durable, since each record is encoded by then.
  */
-import { ByteSizes } from '../../model/byte-sizes.js'
-import type { Proposal } from '../../model/messages/txn.js'
+import { ByteSizes } from '../../model/byte-sizes.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
 
 const NONE: Readonly<ByteSizes> = new ByteSizes()
 

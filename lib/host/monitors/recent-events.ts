@@ -5,9 +5,9 @@
  * - It has no timer. It compares the wall clock with the monotonic clock when `causes` is read.
  * - It keeps only the latest event of each kind.
  */
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Clock } from '../../platform/clock.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Clock } from '../../platform/clock.ts'
 
 /** How long a clock step, a refused client or another ensemble is reported. */
 const SHOWN_MS = 60_000

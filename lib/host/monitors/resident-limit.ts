@@ -4,8 +4,8 @@
  * - A process keeps the memory of deleted znodes, and uses it again. So deletes end a refusal although the resident
  *   memory does not fall, and the tree may grow back to a little below its former size.
  */
-import type { MemoryLevel } from '../../core/input.js'
-import type { MemoryUse } from '../../platform/memory-gauge.js'
+import type { MemoryLevel } from '../../core/input.ts'
+import type { MemoryUse } from '../../platform/memory-gauge.ts'
 
 // Shares of the limit.
 export const RESIDENT_REFUSES = 0.85

@@ -2,10 +2,10 @@
  * Records and logs the changes of this peer's role and leader. The history, for the election timeline, is in memory.
  * A stall is not a change: the peer keeps its leader while it waits for a confirmation.
  */
-import type { PeerStatus } from '../../core/peer-status.js'
-import type { RoleChange } from '../../model/messages/inspection.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
+import type { PeerStatus } from '../../core/peer-status.ts'
+import type { RoleChange } from '../../model/messages/inspection.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
 
 const CHANGES_MAX = 200
 

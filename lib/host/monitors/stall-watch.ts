@@ -5,14 +5,14 @@
  * - A warning is repeated after WARN_EVERY_MS, or for a stall twice as long as the last one logged.
  * - If the event loop was idle during a stall, the cause was external: the process was frozen.
  */
-import type { Input } from '../../core/input.js'
-import { stallMsMin } from '../../core/pipeline/confirmation.js'
-import type { ProtocolOptions } from '../../core/protocol-options.js'
-import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { PoolSampler } from '../../platform/pool-sampler.js'
-import type { Stall } from '../../platform/suspend-aware-clock.js'
+import type { Input } from '../../core/input.ts'
+import { stallMsMin } from '../../core/pipeline/confirmation.ts'
+import type { ProtocolOptions } from '../../core/protocol-options.ts'
+import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { PoolSampler } from '../../platform/pool-sampler.ts'
+import type { Stall } from '../../platform/suspend-aware-clock.ts'
 
 /** The stalls of this process. Stalls shorter than a quarter of `tickMs` or than 100 ms do not count. */
 export interface StallTimes {

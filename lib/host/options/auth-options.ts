@@ -3,16 +3,16 @@
  * The leader checks all writes by its own options, and each peer checks the reads of its clients.
  */
 
-import { Access } from '../../core/tree/access.js'
-import { isText } from '../../model/messages/request-check.js'
-import type { WithDefaults } from '../../model/option-types.js'
-import { RESERVED_SCHEMES } from '../../model/tree/acl.js'
-import { currentContext } from '../../platform/async-context.js'
-import type { AuthScheme } from '../../platform/auth/auth-scheme.js'
-import { standardSchemes } from '../../platform/auth/authenticator.js'
-import { DIGEST_ALGORITHM, isDigestAlgorithm } from '../../platform/auth/digest.js'
-import { aFunction, type Checks, must, trueOrFalse } from '../../platform/option-checks.js'
-import type { AuditListener } from '../clients/audit.js'
+import { Access } from '../../core/tree/access.ts'
+import { isText } from '../../model/messages/request-check.ts'
+import type { WithDefaults } from '../../model/option-types.ts'
+import { RESERVED_SCHEMES } from '../../model/tree/acl.ts'
+import { currentContext } from '../../platform/async-context.ts'
+import type { AuthScheme } from '../../platform/auth/auth-scheme.ts'
+import { standardSchemes } from '../../platform/auth/authenticator.ts'
+import { DIGEST_ALGORITHM, isDigestAlgorithm } from '../../platform/auth/digest.ts'
+import { aFunction, type Checks, must, trueOrFalse } from '../../platform/option-checks.ts'
+import type { AuditListener } from '../clients/audit.ts'
 
 /** The options of `Peer.open` for authentication, ACLs and the audit trail. */
 export interface AuthOptions {

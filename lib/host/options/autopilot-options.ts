@@ -1,8 +1,8 @@
 /** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
-import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
-import { chosen, type NumberOptions, type WithDefaults } from '../../model/option-types.js'
-import { DAY_MS } from '../../model/timing.js'
-import { checksFor, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
+import { STAYS, type Stay } from '../../model/members/ensemble-config.ts'
+import { chosen, type NumberOptions, type WithDefaults } from '../../model/option-types.ts'
+import { DAY_MS } from '../../model/timing.ts'
+import { checksFor, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.ts'
 
 export const autopilotNumbers = {
   /** After this many ms of absence, a voter is replaced and a standby is removed. @default 60_000 */

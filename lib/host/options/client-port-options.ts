@@ -3,14 +3,14 @@
  * brackets.
  */
 
-import { isText, utf8Bytes } from '../../model/messages/request-check.js'
-import { chosen, type NumberOptions, type WithDefaults } from '../../model/option-types.js'
+import { isText, utf8Bytes } from '../../model/messages/request-check.ts'
+import { chosen, type NumberOptions, type WithDefaults } from '../../model/option-types.ts'
 import type {
   ClientSaslOptions,
   ClientTlsOptions,
   ResolvedClientSasl,
   ResolvedClientTls,
-} from '../../platform/auth/client-tls.js'
+} from '../../platform/auth/client-tls.ts'
 import {
   type Checks,
   checksFor,
@@ -24,8 +24,8 @@ import {
   optionErrors,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import { resolveClientSasl, resolveClientTls } from './client-tls-options.js'
+} from '../../platform/option-checks.ts'
+import { resolveClientSasl, resolveClientTls } from './client-tls-options.ts'
 
 const MIB = 1024 * 1024
 /** The usual secureClientPort. */

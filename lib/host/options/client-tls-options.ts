@@ -3,9 +3,9 @@
  * No error contains a value, since most are secrets.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { isBytes } from '../../model/is-bytes.js'
-import { isText } from '../../model/messages/request-check.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import { isText } from '../../model/messages/request-check.ts'
 import {
   type Certificates,
   CLIENT_AUTH_MODES,
@@ -14,7 +14,7 @@ import {
   type ResolvedClientSasl,
   type ResolvedClientTls,
   TLS_VERSIONS,
-} from '../../platform/auth/client-tls.js'
+} from '../../platform/auth/client-tls.ts'
 import {
   type Check,
   type Checks,
@@ -24,7 +24,7 @@ import {
   oneOf,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
+} from '../../platform/option-checks.ts'
 
 const isName = (value: unknown): boolean => isText(value) && value !== ''
 const name = must(isName, 'a non-empty string')

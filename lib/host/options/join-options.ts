@@ -1,9 +1,9 @@
 /** The options with which a peer finds its ensemble without a list of members. */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { isBytes } from '../../model/is-bytes.js'
-import { isRecoveryId } from '../../model/members/lineage.js'
-import { guessableSecret, whyGuessable } from '../../platform/auth/guessable-secret.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import { isRecoveryId } from '../../model/members/lineage.ts'
+import { guessableSecret, whyGuessable } from '../../platform/auth/guessable-secret.ts'
 import {
   abortSignal,
   type Checks,
@@ -12,9 +12,9 @@ import {
   nonEmptyString,
   shortLine,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import type { Transport } from '../../platform/transport/transport.js'
-import { strayCharacterIn } from '../../store/store-url.js'
+} from '../../platform/option-checks.ts'
+import type { Transport } from '../../platform/transport/transport.ts'
+import { strayCharacterIn } from '../../store/store-url.ts'
 
 /** Returns seeds, in the form of `join`. `signal` aborts when the result is no longer needed. */
 export type FindSeeds = (signal: AbortSignal) => readonly string[] | Promise<readonly string[]>

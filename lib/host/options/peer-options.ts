@@ -5,26 +5,26 @@ import {
   protocolNumbers,
   protocolOptions,
   protocolSwitches,
-} from '../../core/protocol-options.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
+} from '../../core/protocol-options.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.ts'
 import {
   type EnsembleConfig,
   isPlain,
   type Member,
   memberListErrors,
   votersOf,
-} from '../../model/members/ensemble-config.js'
-import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { isText } from '../../model/messages/request-check.js'
-import { chosen, type NumberOptions, type SwitchOptions } from '../../model/option-types.js'
-import type { Random } from '../../model/random.js'
-import { START_CLOSE_MS } from '../../model/timing.js'
-import { validatePath } from '../../model/tree/path.js'
-import { ZERO } from '../../model/zxid.js'
-import { type Clock, systemClock } from '../../platform/clock.js'
-import { type Logger, logLevels, silentLogger } from '../../platform/logger.js'
+} from '../../model/members/ensemble-config.ts'
+import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { isText } from '../../model/messages/request-check.ts'
+import { chosen, type NumberOptions, type SwitchOptions } from '../../model/option-types.ts'
+import type { Random } from '../../model/random.ts'
+import { START_CLOSE_MS } from '../../model/timing.ts'
+import { validatePath } from '../../model/tree/path.ts'
+import { ZERO } from '../../model/zxid.ts'
+import { type Clock, systemClock } from '../../platform/clock.ts'
+import { type Logger, logLevels, silentLogger } from '../../platform/logger.ts'
 import {
   anyValue,
   type Checks,
@@ -40,23 +40,23 @@ import {
   throwIfAny,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import type { PoolSampler } from '../../platform/pool-sampler.js'
-import { systemRandom } from '../../platform/random.js'
-import type { Transport } from '../../platform/transport/transport.js'
-import { type LogRetention, type ResolvedRetention, retentionNumbers } from '../../storage/log-retention.js'
-import type { Storage } from '../../storage/storage.js'
-import { type HistoryKept, historyNumbers } from '../../storage/znode-history.js'
-import { type AuthOptions, authChecks, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.js'
+} from '../../platform/option-checks.ts'
+import type { PoolSampler } from '../../platform/pool-sampler.ts'
+import { systemRandom } from '../../platform/random.ts'
+import type { Transport } from '../../platform/transport/transport.ts'
+import { type LogRetention, type ResolvedRetention, retentionNumbers } from '../../storage/log-retention.ts'
+import type { Storage } from '../../storage/storage.ts'
+import { type HistoryKept, historyNumbers } from '../../storage/znode-history.ts'
+import { type AuthOptions, authChecks, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.ts'
 import {
   type AutopilotOptions,
   autopilotChecks,
   type ResolvedAutopilot,
   resolveAutopilot,
-} from './autopilot-options.js'
-import { type ClientPortOptions, type ResolvedClientPort, resolveClientPort } from './client-port-options.js'
-import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './join-options.js'
-import { type ResolvedStore, resolveStore, type StoreOptions, storeChecks } from './store-options.js'
+} from './autopilot-options.ts'
+import { type ClientPortOptions, type ResolvedClientPort, resolveClientPort } from './client-port-options.ts'
+import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './join-options.ts'
+import { type ResolvedStore, resolveStore, type StoreOptions, storeChecks } from './store-options.ts'
 
 /**
  * Options of `Peer.open`.

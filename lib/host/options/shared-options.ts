@@ -4,11 +4,11 @@
  * - The names and the forms of the values are part of the wire format (docs/internals/format.md).
  * test/unit/host/options/shared-options.test.ts asks for a decision on each option and variable.
  */
-import type { MemberLimits } from '../../core/protocol-options.js'
-import { CRC_START, crcText, crcValue } from '../../model/crc32.js'
-import type { OptionValues } from '../../platform/transport/report-frame.js'
-import { historyLimits } from '../../storage/znode-history.js'
-import type { ResolvedPeerOptions } from './peer-options.js'
+import type { MemberLimits } from '../../core/protocol-options.ts'
+import { CRC_START, crcText, crcValue } from '../../model/crc32.ts'
+import type { OptionValues } from '../../platform/transport/report-frame.ts'
+import { historyLimits } from '../../storage/znode-history.ts'
+import type { ResolvedPeerOptions } from './peer-options.ts'
 
 /** Undefined if the option does not apply to this peer. It is then compared with no other. */
 type Read = (options: ResolvedPeerOptions) => OptionValues[string] | undefined

@@ -7,11 +7,11 @@
  * - A member that has stopped gracefully gets a warning only if it stays away for a minute.
  */
 
-import type { HealthCause, HealthCode } from '../../model/health-causes.js'
-import type { Logger } from '../../platform/logger.js'
-import { scheduleCheck } from '../../platform/waits.js'
-import { healthCauses } from './health-report.js'
-import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
+import type { HealthCause, HealthCode } from '../../model/health-causes.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { scheduleCheck } from '../../platform/waits.ts'
+import { healthCauses } from './health-report.ts'
+import { type BriefStatus, briefStatus, type StatusSource } from './status-report.ts'
 
 const CHECK_MS = 500
 const CLEARED_AFTER_MS = 1000

@@ -4,21 +4,21 @@
  * The caller needs every permission on the root, as for a backup. A refusal is audited.
  */
 
-import type { Access } from '../../core/tree/access.js'
-import type { InspectedMember } from '../../model/messages/inspection.js'
-import { RELEASE } from '../../model/release.js'
-import { Permission, TRUSTED } from '../../model/tree/acl.js'
-import { formatZxid } from '../../model/zxid.js'
-import { loadOnce } from '../../platform/descriptors.js'
-import type { Logger } from '../../platform/logger.js'
-import type { Audit } from '../clients/audit.js'
-import { permitsAll } from '../clients/root-access.js'
-import type { Reading } from '../metrics/readings.js'
-import { reportHealth } from './health-report.js'
-import type { MemberReports } from './member-reports.js'
-import type { Inspect, Question } from './peer-inspection.js'
-import { inspectQuorum } from './safe-to-stop.js'
-import { reportStatus, type StatusSource } from './status-report.js'
+import type { Access } from '../../core/tree/access.ts'
+import type { InspectedMember } from '../../model/messages/inspection.ts'
+import { RELEASE } from '../../model/release.ts'
+import { Permission, TRUSTED } from '../../model/tree/acl.ts'
+import { formatZxid } from '../../model/zxid.ts'
+import { loadOnce } from '../../platform/descriptors.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { Audit } from '../clients/audit.ts'
+import { permitsAll } from '../clients/root-access.ts'
+import type { Reading } from '../metrics/readings.ts'
+import { reportHealth } from './health-report.ts'
+import type { MemberReports } from './member-reports.ts'
+import type { Inspect, Question } from './peer-inspection.ts'
+import { inspectQuorum } from './safe-to-stop.ts'
+import { reportStatus, type StatusSource } from './status-report.ts'
 
 const ROLES_SENT_MAX = 50
 
@@ -28,7 +28,7 @@ interface InspectorParts {
   readonly reports: Pick<MemberReports, 'collect'>
 }
 
-export const loadInspection = loadOnce(() => import('../inspection/index.js'))
+export const loadInspection = loadOnce(() => import('../inspection/index.ts'))
 
 export function inspect(
   peer: StatusSource & { readonly logger: Logger },

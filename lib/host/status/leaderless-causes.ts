@@ -1,11 +1,11 @@
 /** The causes of a member that has no leader: what the quorum or the first start lacks, and the step that helps. */
-import { describeWait } from '../../core/election/first-start.js'
-import type { FirstStartWait } from '../../core/peer-status.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import { namedVoters, quorumCause } from './quorum-causes.js'
-import type { StatusSource } from './status-report.js'
+import { describeWait } from '../../core/election/first-start.ts'
+import type { FirstStartWait } from '../../core/peer-status.ts'
+import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import { namedVoters, quorumCause } from './quorum-causes.ts'
+import type { StatusSource } from './status-report.ts'
 
 const KEEP_ONE_ORIGIN =
   'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +

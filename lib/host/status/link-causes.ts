@@ -3,10 +3,10 @@
  *
  * A frozen member looks the same as a network partition. Only a peer that hears from no member reports `cut-off`.
  */
-import type { MemberLiveness } from '../../core/peer-status.js'
-import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import type { MemberReport } from './status-report.js'
+import type { MemberLiveness } from '../../core/peer-status.ts'
+import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { MemberReport } from './status-report.ts'
 
 export interface LinkFacts {
   readonly members: readonly Pick<MemberReport, 'id' | 'self' | 'connected' | 'trouble'>[]

@@ -2,7 +2,7 @@
  * The gauges that `mntr`, the AdminServer and the metrics share, in the order of `mntr` and without the prefix `zk_`.
  * They come from counters, so their cost does not grow with the data.
  */
-import type { StatusSource } from './status-report.js'
+import type { StatusSource } from './status-report.ts'
 
 export type PeerGauges = ReturnType<typeof peerGauges>
 export type LeaderGauges = ReturnType<typeof leaderGauges>

@@ -2,8 +2,8 @@
  * Lets the probes and the admin page ask the application's peer, without a public method on `Peer`, and without
  * blocking on its thread. The keys are registered symbols, so another copy of this package finds them too.
  */
-import type { InspectionKind, Inspections } from '../../model/messages/inspection.js'
-import type { Identities } from '../../model/tree/acl.js'
+import type { InspectionKind, Inspections } from '../../model/messages/inspection.ts'
+import type { Identities } from '../../model/tree/acl.ts'
 
 export interface Question {
   readonly topic: InspectionKind

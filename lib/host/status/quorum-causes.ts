@@ -6,11 +6,11 @@
  * - There are empty peers too: start the voters, and recover only if their data are lost for good.
  * - The voters that may have their data are no quorum: the majority is lost.
  */
-import { voterSetsOf } from '../../core/quorum/member-lists.js'
-import { quorumInEach } from '../../core/quorum/quorum.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import { namedIds, type PeerId } from '../../model/ids.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
+import { voterSetsOf } from '../../core/quorum/member-lists.ts'
+import { quorumInEach } from '../../core/quorum/quorum.ts'
+import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
+import { namedIds, type PeerId } from '../../model/ids.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
 
 export interface QuorumFacts {
   readonly list: DynamicConfig

@@ -5,15 +5,15 @@
  * - A voter that is stopping counts as stopped already. During a change, the former and the new voters need a quorum.
  * - The answer reserves nothing: two members that ask at the same time may both get a yes.
  */
-import { voterSetsOf } from '../../core/quorum/member-lists.js'
-import { type Quorum, quorumInEach, quorumOf } from '../../core/quorum/quorum.js'
-import type { HealthCause, StopSafety } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
-import type { InspectedQuorum } from '../../model/messages/inspection.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import { votersAfterStop } from '../members/decide.js'
-import { namedVoters } from './quorum-causes.js'
-import type { StatusSource } from './status-report.js'
+import { voterSetsOf } from '../../core/quorum/member-lists.ts'
+import { type Quorum, quorumInEach, quorumOf } from '../../core/quorum/quorum.ts'
+import type { HealthCause, StopSafety } from '../../model/health-causes.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { InspectedQuorum } from '../../model/messages/inspection.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import { votersAfterStop } from '../members/decide.ts'
+import { namedVoters } from './quorum-causes.ts'
+import type { StatusSource } from './status-report.ts'
 
 /** @param causes a member that one of them is about does not count. */
 export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): StopSafety {

@@ -3,15 +3,15 @@
  * grows with the data, so only the commands that print a list request it.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { configText } from '../../model/members/server-lines.js'
-import { sameZxid, ZERO } from '../../model/zxid.js'
-import { openDescriptors, processEnvironment } from '../../platform/process-facts.js'
-import type { StorageSizes } from '../../storage/storage.js'
-import { reportHealth } from './health-report.js'
-import { leaderGauges, peerGauges } from './peer-figures.js'
-import { type AutopilotReport, reportStatus, type StatusSource } from './status-report.js'
+import type { SessionId } from '../../model/ids.ts'
+import { votersOf } from '../../model/members/ensemble-config.ts'
+import { configText } from '../../model/members/server-lines.ts'
+import { sameZxid, ZERO } from '../../model/zxid.ts'
+import { openDescriptors, processEnvironment } from '../../platform/process-facts.ts'
+import type { StorageSizes } from '../../storage/storage.ts'
+import { reportHealth } from './health-report.ts'
+import { leaderGauges, peerGauges } from './peer-figures.ts'
+import { type AutopilotReport, reportStatus, type StatusSource } from './status-report.ts'
 
 type Listening = Readonly<Record<'address' | 'secureAddress', { readonly port: number } | undefined>>
 

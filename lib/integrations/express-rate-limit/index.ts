@@ -1,3 +1,3 @@
 /** The entry point `vivarium/express-rate-limit`. Exports only. */
 
-export { VivariumStore, type VivariumStoreOptions } from './store.js'
+export { VivariumStore, type VivariumStoreOptions } from './store.ts'

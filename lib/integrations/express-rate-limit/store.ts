@@ -4,16 +4,16 @@
  * - Without a limit that the store knows, it counts all hits. express-slow-down sets the limit 0.
  */
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit'
-import { badArguments } from '../../client/values/client-options.js'
-import { reasonIn } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { ClientClock, Clock } from '../../platform/clock.js'
-import { refuseOldHosts } from '../../platform/old-hosts.js'
-import type { AnyClient } from '../../recipes/lease/znodes.js'
-import type { Keys } from '../../recipes/rate-limiter/limited-keys.js'
-import type { RateLimitStoreOptions } from '../../recipes/rate-limiter/rate-limiter.js'
-import { RateLimiters } from '../../recipes/rate-limiter/rate-limiters.js'
-import { LIMIT_MAX, type Rate } from '../../recipes/rate-limiter/token-record.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import { reasonIn } from '../../model/errors.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import type { ClientClock, Clock } from '../../platform/clock.ts'
+import { refuseOldHosts } from '../../platform/old-hosts.ts'
+import type { AnyClient } from '../../recipes/lease/znodes.ts'
+import type { Keys } from '../../recipes/rate-limiter/limited-keys.ts'
+import type { RateLimitStoreOptions } from '../../recipes/rate-limiter/rate-limiter.ts'
+import { RateLimiters } from '../../recipes/rate-limiter/rate-limiters.ts'
+import { LIMIT_MAX, type Rate } from '../../recipes/rate-limiter/token-record.ts'
 
 /** The options of a `VivariumStore`. */
 export interface VivariumStoreOptions extends RateLimitStoreOptions {

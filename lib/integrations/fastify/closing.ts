@@ -5,10 +5,10 @@
  * - Applications in one process share the client. The last one that closes stops it.
  */
 import type { FastifyInstance } from 'fastify'
-import { ZooKeeperError } from '../../model/errors.js'
-import { SHUTDOWN, type Shutdown, type Work } from '../../platform/shutdown.js'
-import { aborted } from '../../platform/waits.js'
-import type { StartedClient } from '../../start/started-client.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { SHUTDOWN, type Shutdown, type Work } from '../../platform/shutdown.ts'
+import { aborted } from '../../platform/waits.ts'
+import type { StartedClient } from '../../start/started-client.ts'
 
 const applications = new WeakMap<Shutdown, Set<FastifyInstance>>()
 

@@ -1,12 +1,12 @@
 /** The plugin for Fastify. It imports only types from Fastify. */
 import type { FastifyInstance, LogLevel, RegisterOptions } from 'fastify'
-import { type StartedClient, type StartOptions, start } from '../../index.js'
-import { DEFAULT_DRAIN_MS, TIMER_MS_MAX } from '../../model/timing.js'
-import { pinoLogger } from '../../platform/logger.js'
-import { checkOptions, wholeNumber } from '../../platform/option-checks.js'
-import { startAfresh } from '../../platform/shutdown.js'
-import { closeTogether } from './closing.js'
-import { addRoutes, type FastifyRouteOptions, routeChecks } from './routes.js'
+import { type StartedClient, type StartOptions, start } from '../../index.ts'
+import { DEFAULT_DRAIN_MS, TIMER_MS_MAX } from '../../model/timing.ts'
+import { pinoLogger } from '../../platform/logger.ts'
+import { checkOptions, wholeNumber } from '../../platform/option-checks.ts'
+import { startAfresh } from '../../platform/shutdown.ts'
+import { closeTogether } from './closing.ts'
+import { addRoutes, type FastifyRouteOptions, routeChecks } from './routes.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {

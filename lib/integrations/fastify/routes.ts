@@ -1,11 +1,11 @@
 /** Mounts the handlers of `vivarium/http` as routes of Fastify. */
 import type { FastifyInstance, FastifySchema } from 'fastify'
-import { adminHandler } from '../../monitoring/admin/admin-handler.js'
-import type { AdminOptions } from '../../monitoring/admin/source.js'
-import { type HealthHandlerOptions, healthHandler, healthPaths } from '../../monitoring/health-handler.js'
-import { type MetricsHandlerOptions, metricsHandler } from '../../monitoring/metrics-handler.js'
-import { type Check, type Checks, isRecord } from '../../platform/option-checks.js'
-import type { StartedClient } from '../../start/started-client.js'
+import { adminHandler } from '../../monitoring/admin/admin-handler.ts'
+import type { AdminOptions } from '../../monitoring/admin/source.ts'
+import { type HealthHandlerOptions, healthHandler, healthPaths } from '../../monitoring/health-handler.ts'
+import { type MetricsHandlerOptions, metricsHandler } from '../../monitoring/metrics-handler.ts'
+import { type Check, type Checks, isRecord } from '../../platform/option-checks.ts'
+import type { StartedClient } from '../../start/started-client.ts'
 
 /** The routes that `fastifyVivarium` adds. */
 export interface FastifyRouteOptions {

@@ -1,12 +1,12 @@
 /** Translates the arguments of Nest's `@Cron` into those of `Schedule.open`. */
 import type { Observable } from 'rxjs'
-import { badArguments } from '../../client/values/client-options.js'
-import { DAY_MS } from '../../model/timing.js'
-import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
-import { isObservable } from '../../platform/returned-work.js'
-import { cronTimes } from '../../recipes/schedule/cron-times.js'
-import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
-import { mapOption } from '../../recipes/work/live-option.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import { DAY_MS } from '../../model/timing.ts'
+import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.ts'
+import { isObservable } from '../../platform/returned-work.ts'
+import { cronTimes } from '../../recipes/schedule/cron-times.ts'
+import type { ScheduleOptions } from '../../recipes/schedule/schedule.ts'
+import { mapOption } from '../../recipes/work/live-option.ts'
 
 /** The options of `@FleetCron`: those of `Schedule`, and the others of `@Cron`. */
 export interface FleetCronOptions extends ScheduleOptions {

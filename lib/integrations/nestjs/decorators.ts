@@ -3,16 +3,16 @@
  * The record is kept by prototype and method name, so it survives other decorators that replace the method.
  */
 import type { Observable } from 'rxjs'
-import { badArguments } from '../../client/values/client-options.js'
-import type { Codec } from '../../client/values/codec.js'
-import { isObject } from '../../platform/option-checks.js'
-import { refuseGenerator } from '../../platform/returned-work.js'
-import type { Lease } from '../../recipes/lease/lease.js'
-import type { LeadOptions } from '../../recipes/locks/lead.js'
-import type { QueueOptions } from '../../recipes/queue/queue.js'
-import type { QueueItem } from '../../recipes/queue/queue-item.js'
-import type { DueRun } from '../../recipes/schedule/schedule-job.js'
-import type { CronTime, FleetCronOptions } from './cron-options.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import type { Codec } from '../../client/values/codec.ts'
+import { isObject } from '../../platform/option-checks.ts'
+import { refuseGenerator } from '../../platform/returned-work.ts'
+import type { Lease } from '../../recipes/lease/lease.ts'
+import type { LeadOptions } from '../../recipes/locks/lead.ts'
+import type { QueueOptions } from '../../recipes/queue/queue.ts'
+import type { QueueItem } from '../../recipes/queue/queue-item.ts'
+import type { DueRun } from '../../recipes/schedule/schedule-job.ts'
+import type { CronTime, FleetCronOptions } from './cron-options.ts'
 
 /** A decorator for a method that takes `Argument`, or nothing. It needs TypeScript's `experimentalDecorators`. */
 export type JobDecorator<Argument> = <Method extends (argument: Argument) => unknown>(

@@ -2,7 +2,7 @@
  * With a validator, `ConfigModule` exports only the variables that the validator returns. A schema drops those that it
  * does not know. `ConfigModule` does not tell which files it has read, so this looks at the files of the usual names.
  */
-import { namesIn, smallFile } from '../../start/files.js'
+import { namesIn, smallFile } from '../../start/files.ts'
 
 /** `@nestjs/config` has this provider only with a validator. */
 export const VALIDATED = 'VALIDATED_ENV_LOADER'

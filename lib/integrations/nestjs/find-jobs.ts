@@ -1,7 +1,7 @@
 /** Finds the decorated methods among the providers and controllers of an application, and refuses their misuse. */
 import type { DiscoveryService } from '@nestjs/core'
-import { isObject, throwIfAny } from '../../platform/option-checks.js'
-import { type Declaration, declarationsOf } from './decorators.js'
+import { isObject, throwIfAny } from '../../platform/option-checks.ts'
+import { type Declaration, declarationsOf } from './decorators.ts'
 
 /** A decorated method of one provider or controller. */
 export interface FoundJob {

@@ -1,10 +1,10 @@
 /** The indicator for Terminus. Its results are plain data, so it does not import that package. */
-import type { Health, HealthCode } from '../../model/health-causes.js'
-import { probe } from '../../monitoring/health-handler.js'
-import { Readiness, type ReadinessOptions, readinessChecks } from '../../monitoring/readiness.js'
-import { recentHealth } from '../../monitoring/recent-health.js'
-import { checkOptions } from '../../platform/option-checks.js'
-import type { StartedClient } from '../../start/started-client.js'
+import type { Health, HealthCode } from '../../model/health-causes.ts'
+import { probe } from '../../monitoring/health-handler.ts'
+import { Readiness, type ReadinessOptions, readinessChecks } from '../../monitoring/readiness.ts'
+import { recentHealth } from '../../monitoring/recent-health.ts'
+import { checkOptions } from '../../platform/option-checks.ts'
+import type { StartedClient } from '../../start/started-client.ts'
 
 /** Terminus's `HealthIndicatorResult`. `causes` has warnings too. It omits the messages, which name addresses. */
 export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | 'down'; causes: HealthCode[] }>

@@ -1,6 +1,6 @@
 /** The entry point `vivarium/nestjs`. Exports only. */
 
-export type { CronTime, FleetCronOptions } from './cron-options.js'
+export type { CronTime, FleetCronOptions } from './cron-options.ts'
 export {
   FleetCron,
   type JobDecorator,
@@ -9,8 +9,8 @@ export {
   type OnLeaderOptions,
   QueueWorker,
   type QueueWorkerOptions,
-} from './decorators.js'
-export { type IndicatorResult, VivariumHealthIndicator } from './health-indicator.js'
-export type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.js'
-export { getSettingsToken, InjectSettings, type RegisteredSettingsOptions } from './settings-module.js'
-export { VivariumModule } from './vivarium-module.js'
+} from './decorators.ts'
+export { type IndicatorResult, VivariumHealthIndicator } from './health-indicator.ts'
+export type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.ts'
+export { getSettingsToken, InjectSettings, type RegisteredSettingsOptions } from './settings-module.ts'
+export { VivariumModule } from './vivarium-module.ts'

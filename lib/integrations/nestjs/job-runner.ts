@@ -4,14 +4,14 @@
  * - An error never leaves a job. It is logged, and the job starts again while the client lives.
  */
 
-import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { textOf } from '../../model/thrown-text.js'
-import { systemClock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import { backOff, pause, waitFor } from '../../platform/waits.js'
-import type { FoundJob } from './find-jobs.js'
-import { prepareJob, type RunJob, withShortKeys } from './job-recipes.js'
+import type { Client } from '../../client/client.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { textOf } from '../../model/thrown-text.ts'
+import { systemClock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { backOff, pause, waitFor } from '../../platform/waits.ts'
+import type { FoundJob } from './find-jobs.ts'
+import { prepareJob, type RunJob, withShortKeys } from './job-recipes.ts'
 
 const RETRY_FIRST_MS = 1000
 const RETRY_LONGEST_MS = 60_000

@@ -7,13 +7,13 @@
  * - Applications in one process share the client, as during a hot reload. The last one stops it.
  */
 import type { OnApplicationShutdown, OnModuleDestroy } from '@nestjs/common'
-import { ZooKeeperError } from '../../model/errors.js'
-import { guardLogger } from '../../platform/logger.js'
-import { exitSoon, SHUTDOWN, type Shutdown } from '../../platform/shutdown.js'
-import type { StartedClient } from '../../start/started-client.js'
-import type { FoundJob } from './find-jobs.js'
-import { JobRunner } from './job-runner.js'
-import type { ResolvedModuleOptions } from './module-options.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { guardLogger } from '../../platform/logger.ts'
+import { exitSoon, SHUTDOWN, type Shutdown } from '../../platform/shutdown.ts'
+import type { StartedClient } from '../../start/started-client.ts'
+import type { FoundJob } from './find-jobs.ts'
+import { JobRunner } from './job-runner.ts'
+import type { ResolvedModuleOptions } from './module-options.ts'
 
 export type StopHooks = OnModuleDestroy & OnApplicationShutdown
 

@@ -1,10 +1,10 @@
 /** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
 
 import { type ConfigurableModuleAsyncOptions, Logger as NestLogger } from '@nestjs/common'
-import { textOf } from '../../model/thrown-text.js'
-import { type Logger, logLine } from '../../platform/logger.js'
-import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
-import type { StartOptions } from '../../start/start-options.js'
+import { textOf } from '../../model/thrown-text.ts'
+import { type Logger, logLine } from '../../platform/logger.ts'
+import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.ts'
+import type { StartOptions } from '../../start/start-options.ts'
 
 /** The options of `start`, and those of the jobs. Nest handles the signals, with `app.enableShutdownHooks()`. */
 export interface VivariumModuleOptions extends Omit<StartOptions, 'stopOnSignal' | 'logger'> {

@@ -1,11 +1,11 @@
 /** Live settings as a provider, and in `ConfigService` if the application has that. */
 import { type DynamicModule, type FactoryProvider, Inject, Module } from '@nestjs/common'
 import { ModuleRef } from '@nestjs/core'
-import { Client } from '../../client/client-class.js'
-import type { Settings } from '../../client/settings/live-settings.js'
-import { type Defaults, type SettingsOptions, settings } from '../../client/settings/settings.js'
-import { badArguments } from '../../client/values/client-options.js'
-import type { StandardSchema } from '../../client/values/schema.js'
+import { Client } from '../../client/client-class.ts'
+import type { Settings } from '../../client/settings/live-settings.ts'
+import { type Defaults, type SettingsOptions, settings } from '../../client/settings/settings.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import type { StandardSchema } from '../../client/values/schema.ts'
 
 /** The options of `settings`. They need a schema, defaults, or both. */
 export interface RegisteredSettingsOptions<T = unknown> extends SettingsOptions {

@@ -1,10 +1,10 @@
 /** The module that an application imports. It provides the options; core-module.ts acts on them. */
 import * as nest from '@nestjs/common'
 import { type DynamicModule, Module } from '@nestjs/common'
-import { ZooKeeperError } from '../../model/errors.js'
-import { CoreModule, OPTIONS } from './core-module.js'
-import type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.js'
-import { type RegisteredSettingsOptions, settingsModule } from './settings-module.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { CoreModule, OPTIONS } from './core-module.ts'
+import type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.ts'
+import { type RegisteredSettingsOptions, settingsModule } from './settings-module.ts'
 
 // A named import would fail in an older Nest, with an error that does not say why.
 if (nest.ConfigurableModuleBuilder === undefined)

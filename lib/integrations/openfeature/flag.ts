@@ -7,8 +7,8 @@
  */
 import { FlagdCore } from '@openfeature/flagd-core'
 import { ErrorCode, type Logger } from '@openfeature/server-sdk'
-import { deepFreeze, isPlainObject } from '../../client/values/frozen.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { deepFreeze, isPlainObject } from '../../client/values/frozen.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 /** @throws BAD_OPTIONS for an evaluator that would refuse every flag */
 export function checkEvaluator(warn: (message: string) => void): void {

@@ -1,3 +1,3 @@
 /** The entry point `vivarium/openfeature`. Exports only. */
 
-export { VivariumProvider, type VivariumProviderOptions } from './provider.js'
+export { VivariumProvider, type VivariumProviderOptions } from './provider.ts'

@@ -1,4 +1,4 @@
 /** The entry point `vivarium/socket.io`. Exports only. */
 
-export { type AdapterOptions, createAdapter, type VivariumAdapter } from './adapter.js'
-export type { AdapterParser } from './json-parser.js'
+export { type AdapterOptions, createAdapter, type VivariumAdapter } from './adapter.ts'
+export type { AdapterParser } from './json-parser.ts'

@@ -1,7 +1,7 @@
 /** Calls some listeners in place of Socket.IO, which drops the promise of an `async` one. Their errors are logged. */
 import type { Adapter } from 'socket.io-adapter'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { checkUnawaited } from '../../platform/returned-work.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { checkUnawaited } from '../../platform/returned-work.ts'
 
 type Emitted = [event: string, ...args: unknown[]]
 type Socket = NodeJS.EventEmitter & { emitReserved(...emitted: Emitted): boolean }

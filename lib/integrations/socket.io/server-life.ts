@@ -1,6 +1,6 @@
 /** When a `Server` of Socket.IO begins to serve, and when its last request has ended. It tells its adapter neither. */
 import type { Adapter } from 'socket.io-adapter'
-import type { ClientInternals } from '../../client/session/client-internals.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
 
 type Namespace = Adapter['nsp']
 type Method = (...given: unknown[]) => unknown

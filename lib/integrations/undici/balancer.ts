@@ -6,14 +6,14 @@
  */
 import type { Observable, Subscription } from 'rxjs'
 import type { Dispatcher, Pool } from 'undici'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import { waitFor } from '../../platform/waits.js'
-import { type Owner, shareOf } from '../../recipes/bus/owners.js'
-import type { Group } from '../../recipes/groups/group.js'
-import { catchUnsent, fail, type Handler } from './handlers.js'
-import type { MemberPools } from './member-pools.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import { waitFor } from '../../platform/waits.ts'
+import { type Owner, shareOf } from '../../recipes/bus/owners.ts'
+import type { Group } from '../../recipes/groups/group.ts'
+import { catchUnsent, fail, type Handler } from './handlers.ts'
+import type { MemberPools } from './member-pools.ts'
 
 /** The pause after an owner has refused a connection. */
 const REDIAL_MS = 100

@@ -5,7 +5,7 @@
  */
 import type { Dispatcher } from 'undici'
 import * as undici from 'undici'
-import { currentContext } from '../../platform/async-context.js'
+import { currentContext } from '../../platform/async-context.ts'
 
 export type Handler = Dispatcher.DispatchHandler & { onError?(error: Error): void }
 type Dispatching = Pick<Dispatcher, 'dispatch'>

@@ -4,8 +4,8 @@
  * - A member whose connection has failed comes last for a while.
  */
 import { type Dispatcher, Pool } from 'undici'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import type { GroupMember } from '../../recipes/groups/group.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import type { GroupMember } from '../../recipes/groups/group.ts'
 
 /** A dead machine stays a member until its session expires, and each attempt to connect to it takes a timeout. */
 const AVOID_MS = 5000

@@ -7,8 +7,8 @@
  * - Every error has the code given to the constructor: PROTOCOL_ERROR for the wire, DATA_CORRUPT for the disk.
  * - Strings and bytes are copies, because the frame may be a reused buffer (R5).
  */
-import { type ErrorCode, ZooKeeperError } from '../errors.js'
-import { copyData } from '../tree/znode-data.js'
+import { type ErrorCode, ZooKeeperError } from '../errors.ts'
+import { copyData } from '../tree/znode-data.ts'
 
 /** `fatal` refuses invalid UTF-8. `ignoreBOM` keeps a BOM as a character. */
 export const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })

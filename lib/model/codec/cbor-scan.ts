@@ -11,7 +11,7 @@
  * - `readableCbor` also accepts indefinite lengths and keys of any type, which other encoders write.
  */
 import { isUtf8 } from 'node:buffer'
-import { ZooKeeperError } from '../errors.js'
+import { ZooKeeperError } from '../errors.ts'
 
 /** cbor-x recurses. Its stack has room for ten times this depth. */
 export const CBOR_DEPTH_MAX = 64

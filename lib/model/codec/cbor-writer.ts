@@ -8,8 +8,8 @@
  * - A value outside the subset is a programmer error: the client, jute and the decoders refuse it earlier.
  * docs/internals/format.md and benchmarks/spikes/README.md say why this is not cbor-x.
  */
-import { invariant } from '../invariant.js'
-import { crc32 } from './checksum.js'
+import { invariant } from '../invariant.ts'
+import { crc32 } from './checksum.ts'
 
 const SLAB_BYTES = 64 * 1024
 const NOTHING = Buffer.alloc(0)

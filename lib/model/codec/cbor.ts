@@ -8,9 +8,9 @@
  */
 
 import type { Decoder, Encoder } from 'cbor-x'
-import { hasCode, ZooKeeperError } from '../errors.js'
-import { requirePackage } from '../require-package.js'
-import { CBOR_DEPTH_MAX, readableCbor, scanCbor } from './cbor-scan.js'
+import { hasCode, ZooKeeperError } from '../errors.ts'
+import { requirePackage } from '../require-package.ts'
+import { CBOR_DEPTH_MAX, readableCbor, scanCbor } from './cbor-scan.ts'
 
 /** No records, which cbor-x would compile. No tag on byte strings, which are read as copies. */
 const options = { useRecords: false, mapsAsObjects: true, tagUint8Array: false, copyBuffers: true }

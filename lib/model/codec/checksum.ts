@@ -5,8 +5,8 @@
  * - Every future version keeps this layout. So a flipped bit in the version byte is detected as damage, not as a newer
  *   format.
  */
-import { crcBytes, crcValue } from '../crc32.js'
-import { ZooKeeperError } from '../errors.js'
+import { crcBytes, crcValue } from '../crc32.ts'
+import { ZooKeeperError } from '../errors.ts'
 
 const CRC_BYTES = 4
 

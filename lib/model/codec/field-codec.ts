@@ -3,16 +3,16 @@
  * 64 bits are two items, high and low. A list of small groups of fixed length is one flat array.
  */
 
-import { type RefusalCode, type ReplyCode, zookeeperCodes } from '../errors.js'
-import { isPeerId, type PeerId, type SessionId, sessionIdFromWords } from '../ids.js'
-import { invariant } from '../invariant.js'
-import type { Voter, VoterSet } from '../members/ensemble-config.js'
-import { type Acl, type AclEntry, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.js'
-import type { Digest, StateDigest } from '../tree/digest.js'
-import type { Owner } from '../tree/znode.js'
-import type { Zxid } from '../zxid.js'
-import type { CborReader } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
+import { type RefusalCode, type ReplyCode, zookeeperCodes } from '../errors.ts'
+import { isPeerId, type PeerId, type SessionId, sessionIdFromWords } from '../ids.ts'
+import { invariant } from '../invariant.ts'
+import type { Voter, VoterSet } from '../members/ensemble-config.ts'
+import { type Acl, type AclEntry, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.ts'
+import type { Digest, StateDigest } from '../tree/digest.ts'
+import type { Owner } from '../tree/znode.ts'
+import type { Zxid } from '../zxid.ts'
+import type { CborReader } from './cbor-reader.ts'
+import { CborWriter } from './cbor-writer.ts'
 
 /** Two items. */
 export function writeZxid(writer: CborWriter, value: Zxid): void {

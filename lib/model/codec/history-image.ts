@@ -1,9 +1,9 @@
 /** The bytes of a znode history in a snapshot or a store. docs/internals/format.md "History in transit". */
-import type { HistoryImage, HistoryPiece } from '../tree/history-piece.js'
-import { asBuffer, CborReader } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
-import { openEnvelope } from './checksum.js'
-import { readGroups, readZxid, writeZxid } from './field-codec.js'
+import type { HistoryImage, HistoryPiece } from '../tree/history-piece.ts'
+import { asBuffer, CborReader } from './cbor-reader.ts'
+import { CborWriter } from './cbor-writer.ts'
+import { openEnvelope } from './checksum.ts'
+import { readGroups, readZxid, writeZxid } from './field-codec.ts'
 
 const VERSION = 1
 const SUBTREE_ITEMS = 3

@@ -3,16 +3,16 @@
  * A txn is never split between two pieces.
  */
 
-import type { HistoryPiece, PieceSummary, ReplacedQuery, ReplacedZnode } from '../tree/history-piece.js'
-import { joinPath } from '../tree/path.js'
-import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.js'
-import { asBuffer, CborReader } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
-import { uint32At } from './checksum.js'
-import { readSession, readZxid } from './field-codec.js'
-import { FILTER_BYTES, mayHavePath } from './path-filter.js'
-import { COLUMNS_MAGIC, readColumns, StateColumns } from './state-columns.js'
-import { readZnode, SharedParts } from './tree-codec.js'
+import type { HistoryPiece, PieceSummary, ReplacedQuery, ReplacedZnode } from '../tree/history-piece.ts'
+import { joinPath } from '../tree/path.ts'
+import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.ts'
+import { asBuffer, CborReader } from './cbor-reader.ts'
+import { CborWriter } from './cbor-writer.ts'
+import { uint32At } from './checksum.ts'
+import { readSession, readZxid } from './field-codec.ts'
+import { FILTER_BYTES, mayHavePath } from './path-filter.ts'
+import { COLUMNS_MAGIC, readColumns, StateColumns } from './state-columns.ts'
+import { readZnode, SharedParts } from './tree-codec.ts'
 
 const PIECE_CHANGES = 500
 const PIECE_BYTES = 256 * 1024

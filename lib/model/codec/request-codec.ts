@@ -3,7 +3,7 @@
  * Only shapes are checked here. The leader checks the content in core/operations, as for its own clients.
  */
 
-import { isMemberChange, parseExactlyAs } from '../members/member-list.js'
+import { isMemberChange, parseExactlyAs } from '../members/member-list.ts'
 import {
   type CreateRequest,
   type ForwardableRequest,
@@ -11,12 +11,12 @@ import {
   type MultiStep,
   type ObservedState,
   traceOf,
-} from '../messages/request.js'
-import { isTraceContext } from '../messages/trace-context.js'
-import { createModeFlag, createModeFromFlag, type Lifetime } from '../tree/create-mode.js'
-import { isTtl } from '../tree/znode.js'
-import type { CborReader } from './cbor-reader.js'
-import type { CborWriter } from './cbor-writer.js'
+} from '../messages/request.ts'
+import { isTraceContext } from '../messages/trace-context.ts'
+import { createModeFlag, createModeFromFlag, type Lifetime } from '../tree/create-mode.ts'
+import { isTtl } from '../tree/znode.ts'
+import type { CborReader } from './cbor-reader.ts'
+import type { CborWriter } from './cbor-writer.ts'
 import {
   readAcl,
   readData,
@@ -26,9 +26,9 @@ import {
   writeData,
   writeReplyCode,
   writeZxid,
-} from './field-codec.js'
-import { commonShapes } from './txn-codec.js'
-import { type Shapes, UnionCodec } from './union-codec.js'
+} from './field-codec.ts'
+import { commonShapes } from './txn-codec.ts'
+import { type Shapes, UnionCodec } from './union-codec.ts'
 
 /** The index is the wire value. */
 const readParts: readonly ObservedState['of'][] = ['absence', 'data', 'children']

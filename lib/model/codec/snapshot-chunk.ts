@@ -6,10 +6,10 @@
  * - A chunk has at most 256 KiB. A larger entry gets its own: a znode's data may have 1 MiB, a frame 4 MiB.
  * - Each chunk has a CRC32, and so has each value. The state digest shows that no chunk is missing.
  */
-import { ZooKeeperError } from '../errors.js'
-import { asBuffer, utf8 } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
-import { openEnvelope, uint32At } from './checksum.js'
+import { ZooKeeperError } from '../errors.ts'
+import { asBuffer, utf8 } from './cbor-reader.ts'
+import { CborWriter } from './cbor-writer.ts'
+import { openEnvelope, uint32At } from './checksum.ts'
 
 const SNAPSHOT_CHUNK_VERSION = 1
 export const SNAPSHOT_CHUNK_BYTES_MAX = 256 * 1024

@@ -4,14 +4,14 @@
  *   separately took twice as long in profiles.
  * - The columns reference no znode, so replaced znodes can be garbage-collected early.
  */
-import { type SessionId, sessionIdFromWords } from '../ids.js'
-import type { ReplacedState, ReplacedZnode } from '../tree/history-piece.js'
-import { bytesOfData, keepData, type ZnodeData } from '../tree/znode-data.js'
-import { getZxid, setZxid, type Zxid } from '../zxid.js'
-import { CborReader } from './cbor-reader.js'
-import type { CborWriter } from './cbor-writer.js'
-import { readAcl, readOwner, writeAcl, writeOwner } from './field-codec.js'
-import { addPath } from './path-filter.js'
+import { type SessionId, sessionIdFromWords } from '../ids.ts'
+import type { ReplacedState, ReplacedZnode } from '../tree/history-piece.ts'
+import { bytesOfData, keepData, type ZnodeData } from '../tree/znode-data.ts'
+import { getZxid, setZxid, type Zxid } from '../zxid.ts'
+import { CborReader } from './cbor-reader.ts'
+import type { CborWriter } from './cbor-writer.ts'
+import { readAcl, readOwner, writeAcl, writeOwner } from './field-codec.ts'
+import { addPath } from './path-filter.ts'
 
 /** The first byte. The legacy layout begins with a length, which is never that large. */
 export const COLUMNS_MAGIC = 0xff

@@ -5,15 +5,15 @@
  * - The store has the key: the path or the session id. A znode's value does not repeat it, a session's does.
  */
 
-import { crcBytes } from '../crc32.js'
-import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../tree/acl.js'
-import type { SessionRecord } from '../tree/session-record.js'
-import { isSentinel, type StoredZnode, type Znode } from '../tree/znode.js'
-import { DATA_AS_STRING_MAX, keepData, type ZnodeData, type ZnodeSource } from '../tree/znode-data.js'
-import type { Zxid } from '../zxid.js'
-import { asBuffer, CborReader } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
-import { openEnvelope } from './checksum.js'
+import { crcBytes } from '../crc32.ts'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../tree/acl.ts'
+import type { SessionRecord } from '../tree/session-record.ts'
+import { isSentinel, type StoredZnode, type Znode } from '../tree/znode.ts'
+import { DATA_AS_STRING_MAX, keepData, type ZnodeData, type ZnodeSource } from '../tree/znode-data.ts'
+import type { Zxid } from '../zxid.ts'
+import { asBuffer, CborReader } from './cbor-reader.ts'
+import { CborWriter } from './cbor-writer.ts'
+import { openEnvelope } from './checksum.ts'
 import {
   readAcl,
   readOwner,
@@ -23,7 +23,7 @@ import {
   writeOwner,
   writeSession,
   writeZxid,
-} from './field-codec.js'
+} from './field-codec.ts'
 
 /** The version of a container or TTL znode. Every other znode has FIRST_ZNODE_VERSION. */
 export const ZNODE_VERSION = 2

@@ -3,9 +3,9 @@
  * Data in a decoded txn is a copy of exactly its size, because it stays in the tree.
  */
 
-import { listOfText, textOfList } from '../members/member-list.js'
-import type { CreateSessionTxn, SetAclTxn, StepTxn, Txn } from '../messages/txn.js'
-import type { CborReader } from './cbor-reader.js'
+import { listOfText, textOfList } from '../members/member-list.ts'
+import type { CreateSessionTxn, SetAclTxn, StepTxn, Txn } from '../messages/txn.ts'
+import type { CborReader } from './cbor-reader.ts'
 import {
   readAcl,
   readData,
@@ -20,8 +20,8 @@ import {
   writeReplyCode,
   writeSession,
   writeZxid,
-} from './field-codec.js'
-import { type Shapes, UnionCodec } from './union-codec.js'
+} from './field-codec.ts'
+import { type Shapes, UnionCodec } from './union-codec.ts'
 
 const stepShapes: Shapes<StepTxn> = {
   create: {

@@ -5,9 +5,9 @@
  * - The type requires every kind: a new one does not compile until it has its row.
  * - Numbers are permanent. The number of a removed kind is never reused.
  */
-import { invariant } from '../invariant.js'
-import type { CborReader } from './cbor-reader.js'
-import type { CborWriter } from './cbor-writer.js'
+import { invariant } from '../invariant.ts'
+import type { CborReader } from './cbor-reader.ts'
+import type { CborWriter } from './cbor-writer.ts'
 
 export interface Shape<T> {
   readonly type: number

@@ -5,10 +5,10 @@
  * - Only new addresses are checked for conflicts. Those that hosts report are exempt: a dead member may hold them.
  * The leader validates a reconfig with this (core/operations/writes/reconfig.ts). Clients use it to explain a refusal.
  */
-import type { PeerId } from '../ids.js'
-import { isPlain, type Member, memberErrors, memberListErrors } from './ensemble-config.js'
-import { isMember, type MemberChange } from './member-list.js'
-import { hostAndPortOf, isWildcard } from './server-lines.js'
+import type { PeerId } from '../ids.ts'
+import { isPlain, type Member, memberErrors, memberListErrors } from './ensemble-config.ts'
+import { isMember, type MemberChange } from './member-list.ts'
+import { hostAndPortOf, isWildcard } from './server-lines.ts'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
   options: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'node', 'service'],

@@ -1,5 +1,5 @@
 /** The crashes that several members have seen, as the admin page and `vivarium status` report them. */
-import type { Crash } from '../messages/inspection.js'
+import type { Crash } from '../messages/inspection.ts'
 
 /** Two members notice a silent end at different times, and by their own clocks. */
 const SAME_CRASH_MS = 60_000

@@ -1,6 +1,6 @@
 /** Members, member lists and their rules. Options, requests and the leader use the same rules. */
-import type { PeerId } from '../ids.js'
-import type { Zxid } from '../zxid.js'
+import type { PeerId } from '../ids.ts'
+import type { Zxid } from '../zxid.ts'
 
 /** A participant votes. An observer does not. */
 export type MemberRole = 'participant' | 'observer'

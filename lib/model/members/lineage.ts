@@ -5,7 +5,7 @@
  *
  * @example '0x20000000c-1a2b3c4d5e6f<9f86d081884c7d65'
  */
-import { type Zxid, zxidFromBigint } from '../zxid.js'
+import { type Zxid, zxidFromBigint } from '../zxid.ts'
 
 type List = { readonly founding?: string | undefined }
 

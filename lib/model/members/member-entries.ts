@@ -1,15 +1,15 @@
 /** Members as applications write and read them: an object by id, as in the option `members`. */
 
-import { isPeerId, MAX_PEER_ID } from '../ids.js'
-import { withJsonForm } from '../json-form.js'
-import { zxidToBigint } from '../zxid.js'
+import { isPeerId, MAX_PEER_ID } from '../ids.ts'
+import { withJsonForm } from '../json-form.ts'
+import { zxidToBigint } from '../zxid.ts'
 import {
   type EnsembleConfig,
   type Member,
   type MemberOptions,
   type MemberRole,
   memberErrors,
-} from './ensemble-config.js'
+} from './ensemble-config.ts'
 
 export type { MemberOptions }
 

@@ -4,9 +4,9 @@
  * - Unknown fields are kept, so replicas of different releases store the same bytes.
  */
 
-import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'
-import { compareZxid, isZxid, type Zxid } from '../zxid.js'
-import { type EnsembleConfig, isSwitch, type Member } from './ensemble-config.js'
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.ts'
+import { compareZxid, isZxid, type Zxid } from '../zxid.ts'
+import { type EnsembleConfig, isSwitch, type Member } from './ensemble-config.ts'
 
 /** Only a reconfig writes this znode. */
 export const MEMBERS_PATH = '/zookeeper/vivarium-members'

@@ -7,9 +7,9 @@
  * ZooKeeper: QuorumServer.
  */
 
-import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'
-import { zxidFromBigint, zxidToBigint } from '../zxid.js'
-import { type EnsembleConfig, isPlain, type Member } from './ensemble-config.js'
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.ts'
+import { zxidFromBigint, zxidToBigint } from '../zxid.ts'
+import { type EnsembleConfig, isPlain, type Member } from './ensemble-config.ts'
 
 export interface ServerLines {
   /** The lines whose key begins with `prefix` and a dot, by the rest of that key. */

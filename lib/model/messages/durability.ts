@@ -1,5 +1,5 @@
 /** What a peer tells a client about a crash of all members: which writes would survive one, and which have not. */
-import { isAfter, MAX_EPOCH, type Zxid } from '../zxid.js'
+import { isAfter, MAX_EPOCH, type Zxid } from '../zxid.ts'
 
 /** A restore or a recovery that may have lost writes. */
 export interface LossyRestore {

@@ -3,9 +3,9 @@
  * Zxids are hexadecimal text with `0x`, session ids 16 hexadecimal digits, and times wall-clock ms of that peer.
  * host/status/inspector.ts answers them. monitoring/admin/ sends them, in the process or over the client port.
  */
-import type { HealthCause } from '../health-causes.js'
-import type { RecipeKind } from '../tree/recipe-marks.js'
-import type { RunTally } from '../tree/run-tally.js'
+import type { HealthCause } from '../health-causes.ts'
+import type { RecipeKind } from '../tree/recipe-marks.ts'
+import type { RunTally } from '../tree/run-tally.ts'
 
 /** The maximum number of rows in a list. A filter finds the others. */
 export const ROWS_MAX = 200

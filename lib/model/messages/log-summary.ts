@@ -1,6 +1,6 @@
 /** A summary of a log. Counters have no gaps within an epoch (Z5), so sync needs only each epoch's first and last. */
-import type { VoterSet } from '../members/ensemble-config.js'
-import type { Zxid } from '../zxid.js'
+import type { VoterSet } from '../members/ensemble-config.ts'
+import type { Zxid } from '../zxid.ts'
 
 /** The first and the last counter that the log has of one epoch. */
 export interface EpochRange {

@@ -8,15 +8,15 @@
  * ZooKeeper: jute.maxbuffer bounds the whole request, not its data alone.
  */
 
-import type { ErrorCode } from '../errors.js'
-import { isBytes } from '../is-bytes.js'
-import { isSwitch } from '../members/ensemble-config.js'
-import { isMemberChange } from '../members/member-list.js'
-import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.js'
-import type { Lifetime } from '../tree/create-mode.js'
-import { isZxid } from '../zxid.js'
-import { isTraceable, type MultiStep, type ObservedState, type ReadStep, type Request, traceOf } from './request.js'
-import { isTraceContext } from './trace-context.js'
+import type { ErrorCode } from '../errors.ts'
+import { isBytes } from '../is-bytes.ts'
+import { isSwitch } from '../members/ensemble-config.ts'
+import { isMemberChange } from '../members/member-list.ts'
+import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.ts'
+import type { Lifetime } from '../tree/create-mode.ts'
+import { isZxid } from '../zxid.ts'
+import { isTraceable, type MultiStep, type ObservedState, type ReadStep, type Request, traceOf } from './request.ts'
+import { isTraceContext } from './trace-context.ts'
 
 /** The bytes that paths, ACLs and all steps of a multi may take together, beyond the limit for data. */
 export const REQUEST_SLACK_BYTES = 64 * 1024

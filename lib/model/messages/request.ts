@@ -3,13 +3,13 @@
  * The core owns the data of a request: the caller must not change it afterwards.
  */
 
-import type { ReplyCode } from '../errors.js'
-import type { MemberChange } from '../members/member-list.js'
-import type { Acl, Identities } from '../tree/acl.js'
-import type { CreateMode, Lifetime } from '../tree/create-mode.js'
-import type { SessionRecord } from '../tree/session-record.js'
-import type { Zxid } from '../zxid.js'
-import type { TraceContext } from './trace-context.js'
+import type { ReplyCode } from '../errors.ts'
+import type { MemberChange } from '../members/member-list.ts'
+import type { Acl, Identities } from '../tree/acl.ts'
+import type { CreateMode, Lifetime } from '../tree/create-mode.ts'
+import type { SessionRecord } from '../tree/session-record.ts'
+import type { Zxid } from '../zxid.ts'
+import type { TraceContext } from './trace-context.ts'
 
 /** −1 matches every version. */
 export const ANY_VERSION = -1

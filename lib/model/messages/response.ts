@@ -1,9 +1,9 @@
 /** The answers to requests. An error is an answer too: a failed write has a zxid like any other. */
 
-import type { ReplyCode } from '../errors.js'
-import type { Acl } from '../tree/acl.js'
-import type { Stat } from '../tree/znode.js'
-import type { Zxid } from '../zxid.js'
+import type { ReplyCode } from '../errors.ts'
+import type { Acl } from '../tree/acl.ts'
+import type { Stat } from '../tree/znode.ts'
+import type { Zxid } from '../zxid.ts'
 
 export interface CreatedResponse {
   readonly kind: 'created'

@@ -2,11 +2,11 @@
  * What a leader reports about a traced request: when it received the request, and the outcome.
  * Both are effects of the core. They contain no znode data and no client identity.
  */
-import type { ErrorCode, Outcome } from '../errors.js'
-import type { PeerId, SessionId } from '../ids.js'
-import type { Zxid } from '../zxid.js'
-import type { TraceableRequest } from './request.js'
-import type { TraceContext } from './trace-context.js'
+import type { ErrorCode, Outcome } from '../errors.ts'
+import type { PeerId, SessionId } from '../ids.ts'
+import type { Zxid } from '../zxid.ts'
+import type { TraceableRequest } from './request.ts'
+import type { TraceContext } from './trace-context.ts'
 
 /** `ok`, or the outcome of a failure. */
 export type SpanOutcome = 'ok' | Outcome

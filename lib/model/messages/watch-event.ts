@@ -1,5 +1,5 @@
-import type { Acl } from '../tree/acl.js'
-import type { Zxid } from '../zxid.js'
+import type { Acl } from '../tree/acl.ts'
+import type { Zxid } from '../zxid.ts'
 
 /** The kinds of change that a watch reports. zookeeper/jute/ has ZooKeeper's EventType numbers. */
 export type WatchEventType = 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'

@@ -3,9 +3,9 @@
  * A peer reads them from its tree. Where no peer can, the admin page reads them as a client.
  * The layouts are those of recipes/queue/queue-layout.ts and recipes/schedule/schedule-state.ts.
  */
-import { parseAs } from '../members/member-list.js'
-import type { InspectedQueue, InspectedSchedule, InspectedWork, WorkProblem } from '../messages/inspection.js'
-import { type TalliedState, tallyOf, wholeNumber } from './run-tally.js'
+import { parseAs } from '../members/member-list.ts'
+import type { InspectedQueue, InspectedSchedule, InspectedWork, WorkProblem } from '../messages/inspection.ts'
+import { type TalliedState, tallyOf, wholeNumber } from './run-tally.ts'
 
 /** An item or a run is late after this time. docs/monitoring/alerts.yml has the same limit. */
 const LATE_MS = 600_000

@@ -5,7 +5,7 @@
  * - It is stored as two uint32, like a zxid.
  * core/tree/digest.ts defines what is summed.
  */
-import type { Zxid } from '../zxid.js'
+import type { Zxid } from '../zxid.ts'
 
 /** A 64-bit checksum, as two 32-bit halves. */
 export interface Digest {

@@ -2,8 +2,8 @@
  * Which paths a znode history has, and from when. `historyKept.paths` may differ between starts and between members,
  * and a path that was added has no earlier changes.
  */
-import { isAfter, ZERO, type Zxid } from '../zxid.js'
-import { isWithin } from './path.js'
+import { isAfter, ZERO, type Zxid } from '../zxid.ts'
+import { isWithin } from './path.ts'
 
 /** A subtree whose changes after `since` were recorded. So were those of its ancestors, which a restore may need. */
 export interface KeptSubtree {

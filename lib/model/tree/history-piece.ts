@@ -1,7 +1,7 @@
-import type { SessionId } from '../ids.js'
-import type { Zxid } from '../zxid.js'
-import type { KeptSubtree } from './history-coverage.js'
-import type { Znode } from './znode.js'
+import type { SessionId } from '../ids.ts'
+import type { Zxid } from '../zxid.ts'
+import type { KeptSubtree } from './history-coverage.ts'
+import type { Znode } from './znode.ts'
 
 /** The most history in a store, as `historyKept.bytes` counts it. Each base repeats it. */
 export const STORED_HISTORY_BYTES = 8 * 1024 * 1024

@@ -1,11 +1,11 @@
 /** The replicated state as storage sees it: all of it (an image), or the changes since the last checkpoint. */
 
-import type { SessionId } from '../ids.js'
-import type { Zxid } from '../zxid.js'
-import type { StateDigest } from './digest.js'
-import type { HistoryPiece } from './history-piece.js'
-import type { SessionRecord } from './session-record.js'
-import type { Znode } from './znode.js'
+import type { SessionId } from '../ids.ts'
+import type { Zxid } from '../zxid.ts'
+import type { StateDigest } from './digest.ts'
+import type { HistoryPiece } from './history-piece.ts'
+import type { SessionRecord } from './session-record.ts'
+import type { Znode } from './znode.ts'
 
 /** The whole replicated state at one zxid. */
 export interface ReplicaImage {

@@ -1,4 +1,4 @@
-import type { SessionId } from '../ids.js'
+import type { SessionId } from '../ids.ts'
 
 /** A session as every replica stores it. The password is a secret and is never logged or printed. */
 export interface SessionRecord {

@@ -1,4 +1,4 @@
-import { copyBytes } from '../copy-bytes.js'
+import { copyBytes } from '../copy-bytes.ts'
 
 /**
  * The data of a znode in memory. Short data is a string with one code unit per byte, which V8 stores compactly.

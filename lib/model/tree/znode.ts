@@ -1,7 +1,7 @@
-import type { Brand, SessionId } from '../ids.js'
-import type { Zxid } from '../zxid.js'
-import type { Acl } from './acl.js'
-import type { ZnodeData } from './znode-data.js'
+import type { Brand, SessionId } from '../ids.ts'
+import type { Zxid } from '../zxid.ts'
+import type { Acl } from './acl.ts'
+import type { ZnodeData } from './znode-data.ts'
 
 /**
  * One stored znode. It is replaced and never mutated, so a checkpoint or reader can keep it.

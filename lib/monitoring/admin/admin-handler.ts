@@ -1,13 +1,13 @@
 /** `adminHandler`. It validates the options at once, and loads the rest of the admin page at the first request. */
-import type { OpenedPeer } from '../../host/peer.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { whyGuessable } from '../../platform/auth/guessable-secret.js'
-import { type Checks, checkOptions, isObject, must, trueOrFalse } from '../../platform/option-checks.js'
-import { onAbort } from '../../platform/waits.js'
-import { isStarted, remoteOf, type StartedClient } from '../../start/started-client.js'
-import { type RawRequest, type RawResponse, takeOver } from '../http-adapter.js'
-import type { AdminService } from './admin-service.js'
-import type { AdminOptions } from './source.js'
+import type { OpenedPeer } from '../../host/peer.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { whyGuessable } from '../../platform/auth/guessable-secret.ts'
+import { type Checks, checkOptions, isObject, must, trueOrFalse } from '../../platform/option-checks.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { isStarted, remoteOf, type StartedClient } from '../../start/started-client.ts'
+import { type RawRequest, type RawResponse, takeOver } from '../http-adapter.ts'
+import type { AdminService } from './admin-service.ts'
+import type { AdminOptions } from './source.ts'
 
 /** The route that `adminHandler` returns. */
 export interface AdminHandler extends AsyncDisposable {
@@ -130,7 +130,7 @@ export function adminHandler(source: OpenedPeer | StartedClient, options: AdminO
 /** Throws synchronously while a started client has no peer yet, so that the next request tries again. */
 function load(source: OpenedPeer | StartedClient, options: AdminOptions & { token: string }): Promise<AdminService> {
   const [peer, remote] = isStarted(source) ? [source.peer, remoteOf(source)] : [source, undefined]
-  if (remote !== undefined) return import('./peer-source.js').then(({ serveRemote }) => serveRemote(remote, options))
-  if (peer !== undefined) return import('./peer-source.js').then(({ servePeer }) => servePeer(peer, options))
+  if (remote !== undefined) return import('./peer-source.ts').then(({ serveRemote }) => serveRemote(remote, options))
+  if (peer !== undefined) return import('./peer-source.ts').then(({ servePeer }) => servePeer(peer, options))
   throw new ZooKeeperError('CONNECTION_LOSS', `this member has not opened yet: ${source.health().reasons.join('; ')}`)
 }

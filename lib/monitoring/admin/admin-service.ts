@@ -6,16 +6,16 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { cleanAuthor } from '../../model/author.js'
-import type { Clock } from '../../platform/clock.js'
-import { isRead } from '../http-adapter.js'
-import { Changes } from './changes.js'
-import { Guard, type GuardOptions } from './guard.js'
-import { Refusal, send, sendFailure } from './http-answers.js'
-import { LiveStreams } from './live-streams.js'
-import { PageFiles } from './page-files.js'
-import type { AdminOptions, Source } from './source.js'
-import { Views } from './views/views.js'
+import { cleanAuthor } from '../../model/author.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { isRead } from '../http-adapter.ts'
+import { Changes } from './changes.ts'
+import { Guard, type GuardOptions } from './guard.ts'
+import { Refusal, send, sendFailure } from './http-answers.ts'
+import { LiveStreams } from './live-streams.ts'
+import { PageFiles } from './page-files.ts'
+import type { AdminOptions, Source } from './source.ts'
+import { Views } from './views/views.ts'
 
 export class AdminService {
   readonly #source: Source

@@ -8,8 +8,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isIPv4 } from 'node:net'
-import { Refusal } from './http-answers.js'
-import type { AdminOptions } from './source.js'
+import { Refusal } from './http-answers.ts'
+import type { AdminOptions } from './source.ts'
 
 export type GuardOptions = Pick<AdminOptions, 'readOnly' | 'allowRemote' | 'hosts'> & { readonly token: string }
 

@@ -3,8 +3,8 @@
  * The content security policy restricts the page to its own origin, and forbids turning text into markup.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import type { Failure } from './page/answers.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Failure } from './page/answers.ts'
 
 const POLICY = [
   "default-src 'none'",

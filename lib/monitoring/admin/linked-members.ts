@@ -1,7 +1,7 @@
 /** The members that report over their links with a peer that the page can ask (host/status/member-reports.ts). */
-import type { Inspections, RoleChange } from '../../model/messages/inspection.js'
-import type { Clock } from '../../platform/clock.js'
-import type { MemberAnswer } from './source.js'
+import type { Inspections, RoleChange } from '../../model/messages/inspection.ts'
+import type { Clock } from '../../platform/clock.ts'
+import type { MemberAnswer } from './source.ts'
 
 const POLL_MS = 20
 /** After a longer time without an open page, it is unknown when a member has gone. */

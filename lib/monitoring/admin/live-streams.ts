@@ -6,9 +6,9 @@
  * - Nothing is queued for a slow reader. It gets the newest state once its socket has drained.
  */
 import type { ServerResponse } from 'node:http'
-import { PAGE_REFRESH_MS } from '../../model/timing.js'
-import type { Clock } from '../../platform/clock.js'
-import { failureOf, headersFor, Refusal } from './http-answers.js'
+import { PAGE_REFRESH_MS } from '../../model/timing.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { failureOf, headersFor, Refusal } from './http-answers.ts'
 
 const STREAMS_MAX = 32
 /** A comment at this interval keeps proxies from closing the stream, and shows the page that the server is up. */

@@ -4,9 +4,9 @@
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { HOW_TO_INSTALL, resolveInstalled } from '../../platform/installed-package.js'
-import { Refusal } from './http-answers.js'
-import { STYLE } from './page-style.js'
+import { HOW_TO_INSTALL, resolveInstalled } from '../../platform/installed-package.ts'
+import { Refusal } from './http-answers.ts'
+import { STYLE } from './page-style.ts'
 
 type File = readonly [type: string, text: string]
 

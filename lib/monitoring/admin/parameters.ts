@@ -1,9 +1,9 @@
 /** Reads the parameters of a request of the admin page. An invalid one is refused with BAD_ARGUMENTS. */
-import { parseAs } from '../../model/members/member-list.js'
-import { FILTER_LENGTH_MAX } from '../../model/messages/inspection.js'
-import { validatePath } from '../../model/tree/path.js'
-import { Refusal } from './http-answers.js'
-import type { OpenBranch } from './page/answers.js'
+import { parseAs } from '../../model/members/member-list.ts'
+import { FILTER_LENGTH_MAX } from '../../model/messages/inspection.ts'
+import { validatePath } from '../../model/tree/path.ts'
+import { Refusal } from './http-answers.ts'
+import type { OpenBranch } from './page/answers.ts'
 
 /** The page closes the oldest branch before it reaches this number. */
 const BRANCHES_MAX = 64

@@ -3,18 +3,18 @@
  * Members, sessions, watches and elections need no session, so they are shown without a quorum.
  */
 import { hostname } from 'node:os'
-import type { Client } from '../../client/client.js'
-import type { OpenedPeer } from '../../host/peer.js'
-import { inspectionOf, readRenewed } from '../../host/status/peer-inspection.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { formatId } from '../../model/ids.js'
-import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
-import { RELEASE } from '../../model/release.js'
-import { type Clock, systemClock } from '../../platform/clock.js'
-import type { Remote } from '../../start/started-client.js'
-import { AdminService } from './admin-service.js'
-import type { GuardOptions } from './guard.js'
-import { LinkedMembers } from './linked-members.js'
+import type { Client } from '../../client/client.ts'
+import type { OpenedPeer } from '../../host/peer.ts'
+import { inspectionOf, readRenewed } from '../../host/status/peer-inspection.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { formatId } from '../../model/ids.ts'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.ts'
+import { RELEASE } from '../../model/release.ts'
+import { type Clock, systemClock } from '../../platform/clock.ts'
+import type { Remote } from '../../start/started-client.ts'
+import { AdminService } from './admin-service.ts'
+import type { GuardOptions } from './guard.ts'
+import { LinkedMembers } from './linked-members.ts'
 import {
   type AdminOptions,
   CALL_TIMEOUT_MS,
@@ -24,7 +24,7 @@ import {
   needsAllMembers,
   notPermitted,
   type Source,
-} from './source.js'
+} from './source.ts'
 
 export async function servePeer(peer: OpenedPeer, options: AdminOptions & { token: string }): Promise<AdminService> {
   const clock = systemClock()
@@ -45,7 +45,7 @@ export async function serveRemote({ servers, options: connectOptions }: Remote, 
 
 async function othersOf({ servers, connectOptions = {} }: AdminOptions, clock: Clock): Promise<Source | undefined> {
   if (servers === undefined) return undefined
-  const { RemoteMembers } = await import('./remote-members.js')
+  const { RemoteMembers } = await import('./remote-members.ts')
   return new RemoteMembers(servers, connectOptions, clock)
 }
 

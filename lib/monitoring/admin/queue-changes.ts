@@ -2,14 +2,14 @@
  * The changes that the admin page makes to a queue, each by the method of `Queue`.
  * One that takes many items names the count and the zxid that the operator has confirmed, and takes no others.
  */
-import { op } from '../../client/calls/transaction.js'
-import type { Client } from '../../client/client.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { aclFor } from '../../recipes/lease/protection.js'
-import { Queue } from '../../recipes/queue/queue.js'
-import { QueueLayout } from '../../recipes/queue/queue-layout.js'
-import { Refusal } from './http-answers.js'
-import { badParameter, wholeNumberIn, zxidIn } from './parameters.js'
+import { op } from '../../client/calls/transaction.ts'
+import type { Client } from '../../client/client.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { aclFor } from '../../recipes/lease/protection.ts'
+import { Queue } from '../../recipes/queue/queue.ts'
+import { QueueLayout } from '../../recipes/queue/queue-layout.ts'
+import { Refusal } from './http-answers.ts'
+import { badParameter, wholeNumberIn, zxidIn } from './parameters.ts'
 
 export interface QueueChange {
   readonly zk: Client

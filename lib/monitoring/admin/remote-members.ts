@@ -2,25 +2,25 @@
  * The admin page's data from the client ports of an ensemble. It queries every address of the given servers, and the
  * remaining members if `/zookeeper/config` has their client ports. With the URL of a store it uses the peer ports.
  */
-import type { Client } from '../../client/client.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { blockingCause } from '../../model/health-causes.js'
-import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
-import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
-import { INSPECT_PATHS } from '../../model/messages/peer-paths.js'
-import type { Clock } from '../../platform/clock.js'
-import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.js'
-import { isStoreUrl, parseConnectString, type Server } from '../../zookeeper/client/connect-string.js'
+import type { Client } from '../../client/client.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { blockingCause } from '../../model/health-causes.ts'
+import { clientAddressOf, readConfigText } from '../../model/members/server-lines.ts'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.ts'
+import { INSPECT_PATHS } from '../../model/messages/peer-paths.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.ts'
+import { isStoreUrl, parseConnectString, type Server } from '../../zookeeper/client/connect-string.ts'
 import {
   connectToMember,
   type MemberStatus,
   type QueryOptions,
   queryServer,
-} from '../../zookeeper/client/member-status.js'
-import { openConnection } from '../../zookeeper/client/open-connection.js'
-import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
-import { LinkedMembers, ROLES_MAX, withEarlier } from './linked-members.js'
-import type { Problem } from './page/answers.js'
+} from '../../zookeeper/client/member-status.ts'
+import { openConnection } from '../../zookeeper/client/open-connection.ts'
+import { systemDependencies } from '../../zookeeper/client/system-dependencies.ts'
+import { LinkedMembers, ROLES_MAX, withEarlier } from './linked-members.ts'
+import type { Problem } from './page/answers.ts'
 import {
   CALL_TIMEOUT_MS,
   LazySession,
@@ -29,8 +29,8 @@ import {
   needsAllMembers,
   notPermitted,
   type Source,
-} from './source.js'
-import { StoredMembers } from './stored-members.js'
+} from './source.ts'
+import { StoredMembers } from './stored-members.ts'
 
 export class RemoteMembers implements Source {
   readonly #target: string

@@ -1,11 +1,11 @@
 /** The admin page's data source: the peer in its own process, or the client ports of an ensemble. */
-import type { Client } from '../../client/client.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
-import type { Identities } from '../../model/tree/acl.js'
-import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
-import type { MemberStatus } from '../../zookeeper/client/member-status.js'
-import type { Problem } from './page/answers.js'
+import type { Client } from '../../client/client.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.ts'
+import type { Identities } from '../../model/tree/acl.ts'
+import type { ConnectOptions } from '../../zookeeper/client/connect-options.ts'
+import type { MemberStatus } from '../../zookeeper/client/member-status.ts'
+import type { Problem } from './page/answers.ts'
 
 /** Options of `adminHandler`. */
 export interface AdminOptions {

@@ -2,21 +2,21 @@
  * The members in the record of a store, for an admin page that has no client port to ask.
  * The last list stays in use while the store is slow or down.
  */
-import { reasonIn } from '../../model/errors.js'
-import { blockingCause } from '../../model/health-causes.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { waitFor } from '../../platform/waits.js'
-import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
-import type { Server } from '../../zookeeper/client/connect-string.js'
-import type { Fleet } from '../../zookeeper/client/fleet/open-fleet.js'
-import type { QueryOptions } from '../../zookeeper/client/member-status.js'
-import type { MemberAnswer } from './source.js'
+import { reasonIn } from '../../model/errors.ts'
+import { blockingCause } from '../../model/health-causes.ts'
+import type { DynamicConfig } from '../../model/members/member-list.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { ConnectOptions } from '../../zookeeper/client/connect-options.ts'
+import type { Server } from '../../zookeeper/client/connect-string.ts'
+import type { Fleet } from '../../zookeeper/client/fleet/open-fleet.ts'
+import type { QueryOptions } from '../../zookeeper/client/member-status.ts'
+import type { MemberAnswer } from './source.ts'
 
 /** Requests to a store cost money. Until the next one, a new member reports through the others. */
 const REREAD_MS = 5000
 const NEXT_STEP = 'Check the URL of the store and the secret, then whether a member runs'
 
-const fleetCode = () => import('../../zookeeper/client/fleet/open-fleet.js')
+const fleetCode = () => import('../../zookeeper/client/fleet/open-fleet.ts')
 
 type Ask = (members: readonly Server[], options: QueryOptions) => Promise<MemberAnswer[]>
 

@@ -1,3 +1,3 @@
 /** The entry point for OpenTelemetry. It needs the API package of OpenTelemetry. */
-export { bridgeMetrics, type MetricsBridgeOptions } from './metrics.js'
-export { bridgeTracing, type TracingBridgeOptions } from './tracing.js'
+export { bridgeMetrics, type MetricsBridgeOptions } from './metrics.ts'
+export { bridgeTracing, type TracingBridgeOptions } from './tracing.ts'

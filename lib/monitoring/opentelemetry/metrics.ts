@@ -13,11 +13,11 @@ import {
   metrics,
   type Observable,
 } from '@opentelemetry/api'
-import { catalog, type Metric, type MetricLabels, type Metrics } from '../../host/metrics/catalog.js'
-import { checkMetricsOptions } from '../../host/metrics/metrics-options.js'
-import { seriesOf } from '../../host/metrics/prometheus-text.js'
-import type { OpenedPeer } from '../../host/peer.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { catalog, type Metric, type MetricLabels, type Metrics } from '../../host/metrics/catalog.ts'
+import { checkMetricsOptions } from '../../host/metrics/metrics-options.ts'
+import { seriesOf } from '../../host/metrics/prometheus-text.ts'
+import type { OpenedPeer } from '../../host/peer.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 /** These are added up. Other gauges become NaN: with 0 followers, a former leader would raise an alert. */
 const ZERO_WHEN_GONE = ['vivarium_info', 'vivarium_service_info', 'vivarium_serving', 'vivarium_member_connected']

@@ -18,9 +18,9 @@ import {
   type TracerProvider,
   trace,
 } from '@opentelemetry/api'
-import { formatId } from '../../model/ids.js'
-import { checkOptions, must, trueOrFalse, withInherited } from '../../platform/option-checks.js'
-import { type CallSpan, callChannel, type LeaderSpan, leaderChannel } from '../../platform/tracing/spans.js'
+import { formatId } from '../../model/ids.ts'
+import { checkOptions, must, trueOrFalse, withInherited } from '../../platform/option-checks.ts'
+import { type CallSpan, callChannel, type LeaderSpan, leaderChannel } from '../../platform/tracing/spans.ts'
 
 /** Options of `bridgeTracing`. */
 export interface TracingBridgeOptions {

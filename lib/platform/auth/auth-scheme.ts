@@ -7,7 +7,7 @@
  * - The identities go with each later request of the connection.
  * ZooKeeper: AuthenticationProvider.
  */
-import type { Identities, Identity, IdScheme } from '../../model/tree/acl.js'
+import type { Identities, Identity, IdScheme } from '../../model/tree/acl.ts'
 
 /** The identities that a connection has proved without an auth packet. The client port fills them in. */
 export interface ProvedByConnection {

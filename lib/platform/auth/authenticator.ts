@@ -4,11 +4,11 @@
  * - The exception of a scheme is dropped, since it may hold a secret.
  * - The client's credentials are zeroed before the answer is sent (etcd CVE-2021-28235).
  */
-import type { Identities } from '../../model/tree/acl.js'
-import { formatAddress, parseAddress, parseNumber, samePrefix } from '../../model/tree/ip-address.js'
-import type { FailureLog } from '../failure-log.js'
-import { type AuthScheme, type ConnectionInfo, withSuper } from './auth-scheme.js'
-import { DIGEST_ALGORITHM, digestOf, sameText } from './digest.js'
+import type { Identities } from '../../model/tree/acl.ts'
+import { formatAddress, parseAddress, parseNumber, samePrefix } from '../../model/tree/ip-address.ts'
+import type { FailureLog } from '../failure-log.ts'
+import { type AuthScheme, type ConnectionInfo, withSuper } from './auth-scheme.ts'
+import { DIGEST_ALGORITHM, digestOf, sameText } from './digest.ts'
 
 export class Authenticator {
   readonly #schemes: ReadonlyMap<string, AuthScheme>

@@ -1,6 +1,6 @@
 /** The options `clientPort.tls` and `clientPort.sasl`. All are plain data. ZooKeeper's names are in brackets. */
-import type { WithDefaults } from '../../model/option-types.js'
-import { secretTextOf } from '../text-file.js'
+import type { WithDefaults } from '../../model/option-types.ts'
+import { secretTextOf } from '../text-file.ts'
 
 /** Text, bytes, or a file. A file is read again when it changes. */
 export type TlsSource = string | Uint8Array | { readonly file: string }

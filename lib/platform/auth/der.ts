@@ -4,7 +4,7 @@
  * - Values are views of the input, and are read one level at a time. So input cannot force allocations or recursion.
  * Source: ITU-T X.690.
  */
-import { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 export const Tag = { integer: 0x02, octets: 0x04, oid: 0x06, sequence: 0x30, explicit0: 0xa0 } as const
 const CONSTRUCTED = 0x20

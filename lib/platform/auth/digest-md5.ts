@@ -6,8 +6,8 @@
  * Source: RFC 2831, section 2.1; ZooKeeper, SecurityUtils.
  */
 import { createHash } from 'node:crypto'
-import { ZooKeeperError } from '../../model/errors.js'
-import { sameText } from './digest.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { sameText } from './digest.ts'
 
 /** ZooKeeper uses this name for every server, in place of its host name. */
 export const REALM = 'zk-sasl-md5'

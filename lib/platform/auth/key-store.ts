@@ -6,10 +6,10 @@
  * ZooKeeper: X509Util, PemReader.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { textOf } from '../text-file.js'
-import { Der, Tag, unusable } from './der.js'
-import { type Pkcs12Entry, readPkcs12 } from './pkcs12.js'
-import { WRONG_PASSWORD } from './pkcs12-ciphers.js'
+import { textOf } from '../text-file.ts'
+import { Der, Tag, unusable } from './der.ts'
+import { type Pkcs12Entry, readPkcs12 } from './pkcs12.ts'
+import { WRONG_PASSWORD } from './pkcs12-ciphers.ts'
 
 interface KeyAndChain {
   readonly key: string

@@ -5,7 +5,7 @@
  * Source: RFC 7292, appendices B and C; RFC 8018; RFC 9579 for PBMAC1.
  */
 import { createDecipheriv, createHmac, hash as digest, pbkdf2Sync } from 'node:crypto'
-import { type Der, Tag, unusable } from './der.js'
+import { type Der, Tag, unusable } from './der.ts'
 
 export const WRONG_PASSWORD = 'its password is wrong or missing, or it is damaged'
 /** keytool uses up to 100,000. The derivation blocks the event loop. */

@@ -5,8 +5,8 @@
  * It also trusts each authority in a key store to sign the certificates of clients.
  * Source: RFC 7292, section 4.
  */
-import { Der, unusable } from './der.js'
-import { decrypt, verifyMac } from './pkcs12-ciphers.js'
+import { Der, unusable } from './der.ts'
+import { decrypt, verifyMac } from './pkcs12-ciphers.ts'
 
 const DATA = '1.2.840.113549.1.7.1'
 const ENCRYPTED_DATA = '1.2.840.113549.1.7.6'

@@ -5,7 +5,7 @@
  * - An attribute without a keyword, such as an e-mail address, is `OID=#HEX`.
  * Source: RFC 2253; OpenJDK, X500Principal.getName.
  */
-import { Der, Tag, unusable } from './der.js'
+import { Der, Tag, unusable } from './der.ts'
 
 const keywords: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],

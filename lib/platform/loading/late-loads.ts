@@ -3,11 +3,11 @@
  * - No load begins during a shortage of file descriptors, so the shortage fails only that use (descriptors.ts).
  * - A load that has begun and fails names its cause, in its error and in `health()`.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { RELEASE } from '../../model/release.js'
-import { isShortage, requireDescriptors } from '../descriptors.js'
-import { installedRelease, isBundled } from '../installed-package.js'
-import { LoadError, loadFailures } from './load-failures.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { RELEASE } from '../../model/release.ts'
+import { isShortage, requireDescriptors } from '../descriptors.ts'
+import { installedRelease, isBundled } from '../installed-package.ts'
+import { LoadError, loadFailures } from './load-failures.ts'
 
 /** What has loaded needs no descriptor. */
 const loaded = new Map<string, unknown>()

@@ -2,7 +2,7 @@
  * Loads the code that serves clients before the first one comes, because another release may be installed by then.
  * The delay keeps the load out of the start, and out of short programs.
  */
-import type { ClientClock } from '../clock.js'
+import type { ClientClock } from '../clock.ts'
 
 const DELAY_MS = 2000
 

@@ -3,7 +3,7 @@
  * `worker.disconnect()` closes only the worker's shared servers. A peer or client runs on, and keeps the process alive.
  */
 import type { Worker } from 'node:cluster'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 
 /** The application's own listener gets this time to begin the close. */
 const CLOSE_WITHIN_MS = 1000

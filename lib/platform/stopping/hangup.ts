@@ -3,7 +3,7 @@
  * That includes a process under nohup, because Node.js gives the signal its default effect again when it starts.
  */
 import type { EventEmitter } from 'node:events'
-import { nextTick } from '../timers.js'
+import { nextTick } from '../timers.ts'
 
 const HANGUP = 'SIGHUP'
 /** Marks the listeners of all copies of this package. */

@@ -6,7 +6,7 @@
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server, ServerResponse } from 'node:http'
-import { clearTimeout, setImmediate, setTimeout } from '../timers.js'
+import { clearTimeout, setImmediate, setTimeout } from '../timers.ts'
 
 const REQUEST_START = 'http.server.request.start'
 /** Longer than the round trip to a proxy, so a request that follows the last response still arrives. */

@@ -4,10 +4,10 @@
  * `NEXT_MANUAL_SIG_HANDLE` turns that handler off. Without the variable, this removes it.
  */
 
-import { DEFAULT_DRAIN_MS } from '../../model/timing.js'
-import type { Logger } from '../logger.js'
-import type { Shutdown } from '../shutdown.js'
-import { aborted } from '../waits.js'
+import { DEFAULT_DRAIN_MS } from '../../model/timing.ts'
+import type { Logger } from '../logger.ts'
+import type { Shutdown } from '../shutdown.ts'
+import { aborted } from '../waits.ts'
 
 /** The documented way in which a platform gives Next.js its `waitUntil`. */
 const REQUEST_CONTEXT = Symbol.for('@next/request-context')

@@ -3,11 +3,11 @@
  * - The client creates no span without a subscriber.
  * - Node's `tracePromise` is not used, because it would publish the result and the error, and so the data.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { withJsonForm } from '../../model/json-form.js'
-import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'
-import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
-import { type CallOperation, type CallSpan, callChannel, finish, type Open } from './spans.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.ts'
+import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.ts'
+import { type CallOperation, type CallSpan, callChannel, finish, type Open } from './spans.ts'
 
 export class TracedCall {
   /** The trace context that the subscribers of `start` have set, if it is valid. */

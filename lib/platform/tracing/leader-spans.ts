@@ -1,11 +1,11 @@
 /** Publishes the spans of a leader on `vivarium:leader`. A span that began without a subscriber is not kept. */
 
-import type { ErrorCode } from '../../model/errors.js'
-import { sessionIdToBigint } from '../../model/ids.js'
-import { withJsonForm } from '../../model/json-form.js'
-import type { SpanBegan, SpanEnded, SpanOutcome } from '../../model/messages/span-events.js'
-import { zxidToBigint } from '../../model/zxid.js'
-import { finish, type LeaderSpan, leaderChannel, type Open } from './spans.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { sessionIdToBigint } from '../../model/ids.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import type { SpanBegan, SpanEnded, SpanOutcome } from '../../model/messages/span-events.ts'
+import { zxidToBigint } from '../../model/zxid.ts'
+import { finish, type LeaderSpan, leaderChannel, type Open } from './spans.ts'
 
 export class LeaderSpans {
   readonly #open = new Map<number, { readonly span: Open<LeaderSpan>; readonly since: number }>()

@@ -4,8 +4,8 @@
  * - The events are those of Node's `tracePromise`: start, end, then error if it failed, asyncStart, asyncEnd.
  */
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
-import type { ErrorCode } from '../../model/errors.js'
-import type { SpanOutcome } from '../../model/messages/span-events.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import type { SpanOutcome } from '../../model/messages/span-events.ts'
 
 /** The methods of `Client` that have a span. */
 export type CallOperation =

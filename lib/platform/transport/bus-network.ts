@@ -1,5 +1,5 @@
 /** The network of a `Bus`: TCP (recipes/bus/tcp-network.ts), or that of a virtual ensemble. */
-import type { Connection } from './transport.js'
+import type { Connection } from './transport.ts'
 
 /** An id has this many hexadecimal digits. */
 export const ID_LENGTH = 16

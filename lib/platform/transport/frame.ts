@@ -7,8 +7,8 @@
  * - A smaller limit applies until `established()`, so an unidentified sender can occupy only kilobytes.
  * See E8.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from './transport.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from './transport.ts'
 
 export const FRAME_HEADER_BYTES = 4
 

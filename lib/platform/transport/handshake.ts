@@ -7,15 +7,15 @@
  * - Both sides choose the same protocol version: the highest that both speak.
  * See E8 and E9.
  */
-import { type ErrorCode, type ownCodes, ZooKeeperError } from '../../model/errors.js'
-import type { HealthCode } from '../../model/health-causes.js'
-import { isPeerId, type PeerId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { EnsembleConfig, MemberRole } from '../../model/members/ensemble-config.js'
-import { FORMER_RELEASE } from '../../model/release.js'
-import { memberLines } from './member-lines.js'
-import { FIRST_FRAME_BYTES_MAX } from './transport.js'
-import { transportError } from './transport-errors.js'
+import { type ErrorCode, type ownCodes, ZooKeeperError } from '../../model/errors.ts'
+import type { HealthCode } from '../../model/health-causes.ts'
+import { isPeerId, type PeerId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { EnsembleConfig, MemberRole } from '../../model/members/ensemble-config.ts'
+import { FORMER_RELEASE } from '../../model/release.ts'
+import { memberLines } from './member-lines.ts'
+import { FIRST_FRAME_BYTES_MAX } from './transport.ts'
+import { transportError } from './transport-errors.ts'
 
 export interface Hello {
   /** The range of peer protocol versions this side speaks, 1 … 65535. */

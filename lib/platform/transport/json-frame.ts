@@ -1,5 +1,5 @@
 /** The frames of a link that are no peer messages: a handshake head, then JSON (docs/internals/format.md). */
-import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.ts'
 
 const HEAD = ' '.repeat(HANDSHAKE_HEAD_BYTES)
 const decoder = new TextDecoder()

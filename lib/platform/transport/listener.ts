@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type ListenOptions, type Server, type ServerOpts } from 'node:net'
-import { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 /** The address belongs to another machine, IPv6 is off, or a link-local address comes without its interface. */
 const NOT_HERE: readonly (string | undefined)[] = ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']

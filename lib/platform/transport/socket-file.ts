@@ -6,7 +6,7 @@
  */
 import { lstatSync, mkdirSync, rmSync, type Stats, unlinkSync } from 'node:fs'
 import { connect } from 'node:net'
-import { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 const CONNECT_MS = 1_000
 const LOCK_WAIT_MS = 20

@@ -6,8 +6,8 @@
  * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.
  * - A network failure never throws: a failed dial rejects, a failed connection closes.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { Logger } from '../logger.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { Logger } from '../logger.ts'
 
 /** The network of a peer: it listens at one address, and dials others. */
 export interface Transport {

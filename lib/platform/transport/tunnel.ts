@@ -4,8 +4,8 @@
  * - Each later frame has bytes of the protocol, divided anywhere.
  * - An empty frame of the member asks the client to move to another member.
  */
-import { HANDSHAKE_HEAD_BYTES, handshakeKinds, writeHandshakeHead } from './handshake.js'
-import type { Connection } from './transport.js'
+import { HANDSHAKE_HEAD_BYTES, handshakeKinds, writeHandshakeHead } from './handshake.ts'
+import type { Connection } from './transport.ts'
 
 /** Small frames show a client that a long response makes progress. */
 const CHUNK_BYTES = 64 * 1024

@@ -5,11 +5,11 @@
  * - `services/<name>` is a partition. A member's name is its instance's id, a blank, and its instance's name.
  */
 import { map, type Observable, pairwise, skipWhile, startWith } from 'rxjs'
-import type { ClientRandom } from '../../client/channel/retry.js'
-import type { ChildrenState } from '../../client/streams/streams.js'
-import { joinPath } from '../../model/tree/path.js'
-import { ID_LENGTH } from '../../platform/transport/bus-network.js'
-import type { AnyClient } from '../lease/znodes.js'
+import type { ClientRandom } from '../../client/channel/retry.ts'
+import type { ChildrenState } from '../../client/streams/streams.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { ID_LENGTH } from '../../platform/transport/bus-network.ts'
+import type { AnyClient } from '../lease/znodes.ts'
 
 export const instancesPath = (path: string): string => joinPath(path, 'instances')
 export const servicePath = (path: string, service: string): string => joinPath(joinPath(path, 'services'), service)

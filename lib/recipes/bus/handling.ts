@@ -3,7 +3,7 @@
  * Such a request is nested, and the outermost request of the chain is its root.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { ClientClock } from '../../platform/clock.js'
+import type { ClientClock } from '../../platform/clock.ts'
 
 /** Shared by all buses, because a handler of one may call another. */
 export const handlingContext = new AsyncLocalStorage<Handling>()

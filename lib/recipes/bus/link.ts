@@ -4,9 +4,9 @@
  * - Up to 64 MiB of values wait while the other side responds. Once it has stalled, values stop at 7 MiB.
  * - Silence is counted in checks, so a stall of this process is one check, however long it is.
  */
-import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
-import { FRAME_HEADER_BYTES, FrameQueue } from './frame-queue.js'
-import { PING } from './frames.js'
+import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.ts'
+import { FRAME_HEADER_BYTES, FrameQueue } from './frame-queue.ts'
+import { PING } from './frames.ts'
 
 const MIB = 1024 * 1024
 const HIGH_WATER_BYTES = MIB

@@ -7,14 +7,14 @@
  */
 
 import { Observable, Subscription, switchMap } from 'rxjs'
-import { type BusMeter, type BusReport, busMeterOf } from '../../client/session/bus-meter.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { causeFields } from '../../model/health-causes.js'
-import { CONNECT_MS } from '../../model/timing.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { isShortage, SHORTAGE_RETRY_MS } from '../../platform/descriptors.js'
-import { LoadError } from '../../platform/loading/load-failures.js'
+import { type BusMeter, type BusReport, busMeterOf } from '../../client/session/bus-meter.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import { reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { causeFields } from '../../model/health-causes.ts'
+import { CONNECT_MS } from '../../model/timing.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { isShortage, SHORTAGE_RETRY_MS } from '../../platform/descriptors.ts'
+import { LoadError } from '../../platform/loading/load-failures.ts'
 import {
   type BusEndpoint,
   type BusInstance,
@@ -22,17 +22,17 @@ import {
   type BusPlace,
   busNetworkOf,
   ID_LENGTH,
-} from '../../platform/transport/bus-network.js'
-import type { Connection } from '../../platform/transport/transport.js'
-import { backOff, onLimits, pause, scheduleCheck, waitFor, within } from '../../platform/waits.js'
-import { Group, type Membership } from '../groups/group.js'
-import { type ScopeOptions, stateWhere } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { BusKey } from './bus-key.js'
-import { instancesPath, type Listing, listings$, memberName, randomHex } from './bus-znodes.js'
-import { answersPing, decodeFrame, encodeFrame, type Frame, Type } from './frames.js'
-import { Link, Loopback } from './link.js'
-import { TimeSlices } from './time-slices.js'
+} from '../../platform/transport/bus-network.ts'
+import type { Connection } from '../../platform/transport/transport.ts'
+import { backOff, onLimits, pause, scheduleCheck, waitFor, within } from '../../platform/waits.ts'
+import { Group, type Membership } from '../groups/group.ts'
+import { type ScopeOptions, stateWhere } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { BusKey } from './bus-key.ts'
+import { instancesPath, type Listing, listings$, memberName, randomHex } from './bus-znodes.ts'
+import { answersPing, decodeFrame, encodeFrame, type Frame, Type } from './frames.ts'
+import { Link, Loopback } from './link.ts'
+import { TimeSlices } from './time-slices.ts'
 
 /** A user of the links. None of its methods may throw. */
 export interface Protocol {
@@ -205,7 +205,7 @@ export class Mesh {
     const { clock } = this.#internals
     for (let attempt = 0; ; attempt++) {
       try {
-        this.#network = busNetworkOf(clock) ?? (await import('./tcp-network.js')).tcpNetwork(this.#zk, options)
+        this.#network = busNetworkOf(clock) ?? (await import('./tcp-network.ts')).tcpNetwork(this.#zk, options)
         return await this.#network.open(instance)
       } catch (error) {
         if (!isShortage(error) || error instanceof LoadError) throw error

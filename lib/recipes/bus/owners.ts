@@ -1,12 +1,12 @@
 /** Which instance owns a key: the key belongs to a share, and a `Partition` gives each share a holder. */
 import { defaultIfEmpty, filter, firstValueFrom, fromEvent, map, type Observable, takeUntil } from 'rxjs'
-import { badArguments } from '../../client/values/client-options.js'
-import { validatePath } from '../../model/tree/path.js'
-import { ID_LENGTH } from '../../platform/transport/bus-network.js'
-import { partitionView$ } from '../groups/partition-view.js'
-import { unlessStale } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { servicePath } from './bus-znodes.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import { validatePath } from '../../model/tree/path.ts'
+import { ID_LENGTH } from '../../platform/transport/bus-network.ts'
+import { partitionView$ } from '../groups/partition-view.ts'
+import { unlessStale } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { servicePath } from './bus-znodes.ts'
 
 export const SHARES = 64
 

@@ -4,10 +4,10 @@
  * - A GAP comes after the last message that it stands for, so a reload at the gap finds what they announced.
  * - A publisher waits until its congested receivers have caught up or stalled. Publishers of other subjects do not.
  */
-import type { ClientClock } from '../../platform/clock.js'
-import { encodeFrame, type Frame, Type } from './frames.js'
-import type { Link } from './link.js'
-import type { Mesh, Protocol } from './mesh.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import { encodeFrame, type Frame, Type } from './frames.ts'
+import type { Link } from './link.ts'
+import type { Mesh, Protocol } from './mesh.ts'
 
 /** The instance at the other end of a link. */
 interface Receiver {

@@ -6,10 +6,10 @@
  * - While the share drains, only requests with an earlier root go out. Those are finite, so the drain ends. And the
  *   handlers of the share that began to drain first can reach all others, so no cycle waits.
  */
-import type { ClientClock } from '../../platform/clock.js'
-import { backOff } from '../../platform/waits.js'
-import { encodeFrame, Type } from './frames.js'
-import type { Link } from './link.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import { backOff } from '../../platform/waits.ts'
+import { encodeFrame, Type } from './frames.ts'
+import type { Link } from './link.ts'
 
 export interface Routed {
   readonly number: number

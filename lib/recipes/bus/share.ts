@@ -4,12 +4,12 @@
  * - If its handlers do not end in time, it serves again, and drains once more when those have ended.
  * - The application sees one lease throughout. Its signal is replaced when a handler begins after an abort.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { onAbort, waitFor } from '../../platform/waits.js'
-import type { Lease } from '../lease/lease.js'
-import { ShareState } from './frames.js'
-import { currentHandling, type Handling } from './handling.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { onAbort, waitFor } from '../../platform/waits.ts'
+import type { Lease } from '../lease/lease.ts'
+import { ShareState } from './frames.ts'
+import { currentHandling, type Handling } from './handling.ts'
 
 export interface ShareEvents {
   /** `state` has changed. */

@@ -5,14 +5,14 @@
  * - So is a confirmation after `start`, unless that instance has never published. A new instance causes no gap.
  */
 import type { Subscriber } from 'rxjs'
-import { type Codec, tryDecode } from '../../client/values/codec.js'
-import type { ZooKeeperError } from '../../model/errors.js'
-import { isBytes } from '../../model/is-bytes.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { encodeFrame, type Frame, Type } from './frames.js'
-import type { Link } from './link.js'
-import type { Mesh, Protocol } from './mesh.js'
-import type { Publisher } from './publisher.js'
+import { type Codec, tryDecode } from '../../client/values/codec.ts'
+import type { ZooKeeperError } from '../../model/errors.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { encodeFrame, type Frame, Type } from './frames.ts'
+import type { Link } from './link.ts'
+import type { Mesh, Protocol } from './mesh.ts'
+import type { Publisher } from './publisher.ts'
 
 /** The first record of a subscription. Every message that is published after it follows, or a gap. */
 export interface BusStart {

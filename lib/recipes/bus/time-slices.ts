@@ -2,8 +2,8 @@
  * Limits the time for which a bus handles frames in one turn of the event loop. A socket may deliver 2 MiB at once,
  * and the session needs its timers and answers meanwhile. Past the limit, a link is paused until a later turn.
  */
-import type { ClientClock } from '../../platform/clock.js'
-import type { Link } from './link.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { Link } from './link.ts'
 
 const SLICE_MS = 2
 /** The clock is read after this many frames or KiB, so a single small message pays nothing. */

@@ -5,18 +5,18 @@
  * - The counters of a client share the last stamp. A new one costs a write.
  * - A read asks for one only near the expiry. If that write is refused, the read uses the clock of this process.
  */
-import { readLeaderTime } from '../../client/calls/recipe-calls.js'
-import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.js'
-import { FirstSeen } from '../../client/shared/first-seen.js'
-import { badArguments } from '../../client/values/client-options.js'
-import type { Stat } from '../../client/values/stat.js'
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { Clock } from '../../platform/clock.js'
-import { READING_MS_MAX } from '../lease/leader-time.js'
-import { aclFor } from '../lease/protection.js'
-import type { AnyClient } from '../lease/znodes.js'
+import { readLeaderTime } from '../../client/calls/recipe-calls.ts'
+import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.ts'
+import { FirstSeen } from '../../client/shared/first-seen.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { READING_MS_MAX } from '../lease/leader-time.ts'
+import { aclFor } from '../lease/protection.ts'
+import type { AnyClient } from '../lease/znodes.ts'
 
 export interface CountedZnode {
   readonly zk: AnyClient

@@ -6,18 +6,18 @@
  *   the leader does not starve.
  */
 
-import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
-import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { type Codec, text } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
-import { aclFor } from '../lease/protection.js'
-import { answered, inDoubt, Retry, untilDone } from '../lease/scope.js'
-import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
-import { type CountedZnode, checkTtlMark, digitsOf, lifeLeftMs, noteSeen } from './counter-expiry.js'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.ts'
+import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { type Codec, text } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { aclFor } from '../lease/protection.ts'
+import { answered, inDoubt, Retry, untilDone } from '../lease/scope.ts'
+import { type AnyClient, inContainers, uuid } from '../lease/znodes.ts'
+import { type CountedZnode, checkTtlMark, digitsOf, lifeLeftMs, noteSeen } from './counter-expiry.ts'
 
 /** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
 const BATCH_TTL_MS = 1_200_000

@@ -1,19 +1,19 @@
 /** A distributed counter. The layout is that of kazoo's Counter: a whole number in decimal digits. */
 
 import { EMPTY, endWith, map, Observable, of, switchMap, tap } from 'rxjs'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { DAY_MS } from '../../model/timing.js'
-import { isTtl } from '../../model/tree/znode.js'
-import { onAbort, pause } from '../../platform/waits.js'
-import { READING_MS_MAX } from '../lease/leader-time.js'
-import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { untilDone, type WaitOptions, withClientTimeout } from '../lease/scope.js'
-import { SharedWork } from '../lease/shared-work.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { type CountedZnode, checkTtlMark, lifeLeftForReadMs } from './counter-expiry.js'
-import { CounterWriter, count, valuesAfter } from './counter-writer.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { DAY_MS } from '../../model/timing.ts'
+import { isTtl } from '../../model/tree/znode.ts'
+import { onAbort, pause } from '../../platform/waits.ts'
+import { READING_MS_MAX } from '../lease/leader-time.ts'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.ts'
+import { untilDone, type WaitOptions, withClientTimeout } from '../lease/scope.ts'
+import { SharedWork } from '../lease/shared-work.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { type CountedZnode, checkTtlMark, lifeLeftForReadMs } from './counter-expiry.ts'
+import { CounterWriter, count, valuesAfter } from './counter-writer.ts'
 
 /** The least pause between two checks of `value$` for an expiry, in case the leader's time does not advance. */
 const CHECK_MS = 250

@@ -3,15 +3,15 @@
  * rest of a block and no id is issued twice.
  */
 
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { onAbort } from '../../platform/waits.js'
-import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
-import { type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
-import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { IdBlocks } from './id-blocks.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.ts'
+import { type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.ts'
+import { SharedWork, unlessCancelled } from '../lease/shared-work.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { IdBlocks } from './id-blocks.ts'
 
 /** Options of an `IdAllocator`. */
 export interface IdAllocatorOptions extends AclOptions {

@@ -4,16 +4,16 @@
  */
 
 import { map, type Observable } from 'rxjs'
-import { sameChildren } from '../../client/calls/recipe-calls.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import type { ExistsState } from '../../client/streams/streams.js'
-import { hasCode } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { refuseUnknown } from '../../platform/ignored-options.js'
-import { aclFor } from '../lease/protection.js'
-import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.js'
-import { stateWhere, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
-import { type AnyClient, inContainers } from '../lease/znodes.js'
+import { sameChildren } from '../../client/calls/recipe-calls.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import type { ExistsState } from '../../client/streams/streams.ts'
+import { hasCode } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { refuseUnknown } from '../../platform/ignored-options.ts'
+import { aclFor } from '../lease/protection.ts'
+import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.ts'
+import { stateWhere, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.ts'
+import { type AnyClient, inContainers } from '../lease/znodes.ts'
 
 const OPTIONS = { names: ['acl'], related: { call: 'Barrier.wait', names: ['signal', 'timeout'] } }
 

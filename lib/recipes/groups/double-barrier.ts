@@ -7,19 +7,19 @@
  */
 
 import { map, merge, type Observable } from 'rxjs'
-import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
-import { op } from '../../client/calls/transaction.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, nameOf } from '../../model/tree/path.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { NEVER_ABORTS } from '../../platform/waits.js'
-import { createContender, type OwnContender } from '../lease/contender.js'
-import { Lease } from '../lease/lease.js'
-import { PerPath, sharedRead } from '../lease/per-path.js'
-import { aclFor } from '../lease/protection.js'
-import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.ts'
+import { op } from '../../client/calls/transaction.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, nameOf } from '../../model/tree/path.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { NEVER_ABORTS } from '../../platform/waits.ts'
+import { createContender, type OwnContender } from '../lease/contender.ts'
+import { Lease } from '../lease/lease.ts'
+import { PerPath, sharedRead } from '../lease/per-path.ts'
+import { aclFor } from '../lease/protection.ts'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.ts'
 import {
   answered,
   beforeWaiting,
@@ -30,9 +30,9 @@ import {
   untilEnd,
   type WaitOptions,
   withLimits,
-} from '../lease/scope.js'
-import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
-import { type AnyClient, childrenOf } from '../lease/znodes.js'
+} from '../lease/scope.ts'
+import { type LineMember, membersBelow } from '../lease/wait-queue-view.ts'
+import { type AnyClient, childrenOf } from '../lease/znodes.ts'
 
 const READY = 'ready'
 

@@ -4,15 +4,15 @@
  * - Every ephemeral child counts as a member, whichever client created it.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
-import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import type { SubtreeZnode } from '../../client/streams/streams.js'
-import { json, raw } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { limitsIn, refuseUnknown } from '../../platform/ignored-options.js'
+import type { Client } from '../../client/client.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import type { SubtreeZnode } from '../../client/streams/streams.ts'
+import { json, raw } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.ts'
+import { limitsIn, refuseUnknown } from '../../platform/ignored-options.ts'
 import {
   type AclOptions,
   aclOption,
@@ -20,12 +20,12 @@ import {
   checkNames,
   contenderName,
   type RecipeOptions,
-} from '../lease/recipe-options.js'
-import { type ScopeOptions, type WaitOptions, withLimits } from '../lease/scope.js'
-import { markStale, sameMembers } from '../lease/wait-queue-view.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { claimName, type NameClaim } from './default-names.js'
-import { type MemberNodeOptions, OF_GROUP, PersistentNode } from './persistent-node.js'
+} from '../lease/recipe-options.ts'
+import { type ScopeOptions, type WaitOptions, withLimits } from '../lease/scope.ts'
+import { markStale, sameMembers } from '../lease/wait-queue-view.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { claimName, type NameClaim } from './default-names.ts'
+import { type MemberNodeOptions, OF_GROUP, PersistentNode } from './persistent-node.ts'
 
 /** The details that a member publishes. */
 export interface MemberProfile<T> {

@@ -5,17 +5,17 @@
  * - It never runs two functions for one share, even if it has lost its member znode and rejoined.
  */
 import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { hasCode, type ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { onAbort } from '../../platform/waits.js'
-import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
-import { createContender } from '../lease/contender.js'
-import { Lease } from '../lease/lease.js'
-import { Retry, unlessStale, withLimits } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { lead } from '../locks/lead.js'
-import { runWhileHeld } from '../work/work-result.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { hasCode, type ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.ts'
+import { createContender } from '../lease/contender.ts'
+import { Lease } from '../lease/lease.ts'
+import { Retry, unlessStale, withLimits } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { lead } from '../locks/lead.ts'
+import { runWhileHeld } from '../work/work-result.ts'
 import {
   inOrder,
   MEMBER,
@@ -24,7 +24,7 @@ import {
   partitionView$,
   quotaOf,
   sharePath,
-} from './partition-view.js'
+} from './partition-view.ts'
 
 interface RunContext {
   readonly zk: AnyClient

@@ -4,12 +4,12 @@
  * - `shares/<share>` is a lock (lead.ts). Each contender's data are its member id.
  */
 import { map, type Observable } from 'rxjs'
-import type { SubtreeZnode } from '../../client/streams/streams.js'
-import { joinPath, nameOf } from '../../model/tree/path.js'
-import { contendersIn } from '../lease/contender-order.js'
-import { isStaleClaim } from '../lease/wait-queue-view.js'
-import { type AnyClient, textOrNothing } from '../lease/znodes.js'
-import { LOCK } from '../locks/lock.js'
+import type { SubtreeZnode } from '../../client/streams/streams.ts'
+import { joinPath, nameOf } from '../../model/tree/path.ts'
+import { contendersIn } from '../lease/contender-order.ts'
+import { isStaleClaim } from '../lease/wait-queue-view.ts'
+import { type AnyClient, textOrNothing } from '../lease/znodes.ts'
+import { LOCK } from '../locks/lock.ts'
 
 export const MEMBER = '-member-'
 

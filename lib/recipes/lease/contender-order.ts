@@ -3,11 +3,11 @@
  * Their numbers show it, except at the end of Apache ZooKeeper's sequence. That does not wrap: it stays at 2147483647,
  * and creates in flight together get the numbers after it, again and again. There the zxids decide.
  */
-import { internalsOf } from '../../client/session/client-internals.js'
-import { joinPath } from '../../model/tree/path.js'
-import { answered } from './scope.js'
-import { compareSequence, sequenceOf } from './sequence.js'
-import type { AnyClient } from './znodes.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { answered } from './scope.ts'
+import { compareSequence, sequenceOf } from './sequence.ts'
+import type { AnyClient } from './znodes.ts'
 
 export interface Contender {
   readonly name: string

@@ -2,21 +2,21 @@
  * A contender's znode: ephemeral and sequential, with a unique prefix. One transaction creates it and its parents.
  * If the answer to that is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
-import { type Created, type CreateStep, op } from '../../client/calls/transaction.js'
-import type { Client } from '../../client/client.js'
-import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
-import { text } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, nameOf } from '../../model/tree/path.js'
-import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.js'
-import { GroupedWrites } from './grouped-writes.js'
-import { type Parent, readParent } from './protection.js'
-import { answered, isUnknown, Retry, unlessAborted, untilEnd } from './scope.js'
-import { staleFenceCheck } from './stale-fence.js'
-import { type AnyClient, missingChroot, ownPaths, uuid, withStats } from './znodes.js'
+import { type Created, type CreateStep, op } from '../../client/calls/transaction.ts'
+import type { Client } from '../../client/client.ts'
+import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.ts'
+import { text } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, nameOf } from '../../model/tree/path.ts'
+import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.ts'
+import { GroupedWrites } from './grouped-writes.ts'
+import { type Parent, readParent } from './protection.ts'
+import { answered, isUnknown, Retry, unlessAborted, untilEnd } from './scope.ts'
+import { staleFenceCheck } from './stale-fence.ts'
+import { type AnyClient, missingChroot, ownPaths, uuid, withStats } from './znodes.ts'
 
 export interface OwnContender {
   /** The name of the znode below its parent. */

@@ -4,8 +4,8 @@
  * - A conflict wastes a write, so the calls after one use the wait queue for a while.
  * - Apache ZooKeeper cannot check that children are unchanged. So a client of `connect()` always uses the wait queue.
  */
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { unlessAborted } from './scope.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { unlessAborted } from './scope.ts'
 
 const PAUSE_MS = 1000
 

@@ -2,10 +2,10 @@
  * Warns that a holder in Python may compute fences that do not fit ours. In a high epoch a fence is not the czxid.
  * Curator names its znodes as we do, so its contenders cannot be recognised.
  */
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { HIGH_EPOCH_MIN } from '../../model/fence.js'
-import { zxidFromBigint } from '../../model/zxid.js'
-import type { AnyClient } from './znodes.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import { HIGH_EPOCH_MIN } from '../../model/fence.ts'
+import { zxidFromBigint } from '../../model/zxid.ts'
+import type { AnyClient } from './znodes.ts'
 
 /** kazoo begins a name with a UUID without hyphens, whatever the label. */
 const OF_KAZOO = /^[0-9a-f]{32}[-_]/

@@ -3,13 +3,13 @@
  * - The first write is sent at once. Those that follow it before the next microtask go together.
  * - If that transaction is refused, each write is sent alone, and gets its own result.
  */
-import { areCallsTraced } from '../../client/calls/recipe-calls.js'
-import type { MultiOp } from '../../client/calls/transaction.js'
-import { isTransient } from '../../client/channel/retry.js'
-import type { Client } from '../../client/client.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/waits.js'
-import { isUnknown } from './scope.js'
+import { areCallsTraced } from '../../client/calls/recipe-calls.ts'
+import type { MultiOp } from '../../client/calls/transaction.ts'
+import { isTransient } from '../../client/channel/retry.ts'
+import type { Client } from '../../client/client.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { isUnknown } from './scope.ts'
 
 const WRITES_MAX = 32
 

@@ -5,18 +5,18 @@
  * - A contender has the grant when it was in a list, and none that it must wait for is left.
  * - After a wait, a new list or a read shows that its own znode still exists.
  */
-import { internalsOf } from '../../client/session/client-internals.js'
-import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { OwnContender } from './contender.js'
-import { type Contender, compareContenders, contendersIn, inOrderOfCreation, mayRepeat } from './contender-order.js'
-import { warnOfForeignFences } from './foreign-fences.js'
-import { LEASES, refuseBesidePermits } from './mixed-kinds.js'
-import { sharedRead } from './per-path.js'
-import { answered } from './scope.js'
-import { untilGone } from './until-gone.js'
-import { type AnyClient, childrenOf } from './znodes.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { OwnContender } from './contender.ts'
+import { type Contender, compareContenders, contendersIn, inOrderOfCreation, mayRepeat } from './contender-order.ts'
+import { warnOfForeignFences } from './foreign-fences.ts'
+import { LEASES, refuseBesidePermits } from './mixed-kinds.ts'
+import { sharedRead } from './per-path.ts'
+import { answered } from './scope.ts'
+import { untilGone } from './until-gone.ts'
+import { type AnyClient, childrenOf } from './znodes.ts'
 
 export interface WaitQueue {
   /** The parent of the contenders' znodes. */

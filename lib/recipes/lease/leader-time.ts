@@ -4,12 +4,12 @@
  * - vivarium's never go back (C12). After a clock was ahead, they do not advance until the leader's clock reaches them.
  *   Meanwhile this process uses its own wall clock.
  */
-import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import type { Clock } from '../../platform/clock.js'
-import { sharedRead } from './per-path.js'
-import { answered, sleep } from './scope.js'
-import type { AnyClient } from './znodes.js'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { sharedRead } from './per-path.ts'
+import { answered, sleep } from './scope.ts'
+import type { AnyClient } from './znodes.ts'
 
 /** The maximum age of a reading. Between readings, the local clock extrapolates. */
 export const READING_MS_MAX = 10_000

@@ -2,11 +2,11 @@
  * Refuses a lock and a semaphore that are in use at one path. Their znodes differ, so both would be granted.
  * Each creates its znode first, and then looks for those of the other. So at least one of two is refused.
  */
-import { except } from '../../client/session/reply-error.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { joinPath } from '../../model/tree/path.js'
-import { contendersIn } from './contender-order.js'
-import { type AnyClient, childrenOf } from './znodes.js'
+import { except } from '../../client/session/reply-error.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { contendersIn } from './contender-order.ts'
+import { type AnyClient, childrenOf } from './znodes.ts'
 
 /** The folder of a semaphore's permits, and their label. */
 export const LEASES = 'leases'

@@ -2,9 +2,9 @@
  * Exactly-once writes. A write is retried until it is answered, and its first step can succeed only once.
  * So a retry that fails at that step proves that an earlier attempt took effect.
  */
-import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, withLimits } from './scope.js'
+import type { ClientInternals, HeldSession } from '../../client/session/client-internals.ts'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, withLimits } from './scope.ts'
 
 /**
  * Rejects with outcome `unknown` if the write may have taken effect.

@@ -1,11 +1,11 @@
 /** The options that all recipes take, and their validation. */
 import { hostname } from 'node:os'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { isAcl } from '../../model/messages/request-check.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { validatePath } from '../../model/tree/path.js'
-import { anyValue, checkOptions, isObject } from '../../platform/option-checks.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { isAcl } from '../../model/messages/request-check.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { validatePath } from '../../model/tree/path.ts'
+import { anyValue, checkOptions, isObject } from '../../platform/option-checks.ts'
 
 /** The option `acl` of every recipe. */
 export interface AclOptions {

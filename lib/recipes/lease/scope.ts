@@ -5,15 +5,15 @@
  */
 
 import { filter, type Observable, Subscription } from 'rxjs'
-import { isTransient } from '../../client/channel/retry.js'
-import { withBlockingCause } from '../../client/session/blocking-cause.js'
-import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
-import { rxjs } from '../../client/streams/rxjs.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
-import { withCallers } from '../../platform/caller.js'
-import { backOff, jitter, NEVER_ABORTS, onAbort, onLimits, onSettled, waitFor } from '../../platform/waits.js'
-import { checkNames } from './recipe-options.js'
+import { isTransient } from '../../client/channel/retry.ts'
+import { withBlockingCause } from '../../client/session/blocking-cause.ts'
+import type { ClientInternals, HeldSession } from '../../client/session/client-internals.ts'
+import { rxjs } from '../../client/streams/rxjs.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { TIMER_MS_MAX } from '../../model/timing.ts'
+import { withCallers } from '../../platform/caller.ts'
+import { backOff, jitter, NEVER_ABORTS, onAbort, onLimits, onSettled, waitFor } from '../../platform/waits.ts'
+import { checkNames } from './recipe-options.ts'
 
 // The recipes have imported RxJS. The client takes it now, so that no recipe fails later for want of a descriptor.
 rxjs()

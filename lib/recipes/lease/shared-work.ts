@@ -2,8 +2,8 @@
  * Work that several calls wait for, such as a batch of writes. It is cancelled a second after the last call has given
  * up. Without that, each dropped recipe object would retry for as long as an outage lasts.
  */
-import type { ClientClock } from '../../platform/clock.js'
-import { NEVER_ABORTS, onAbort } from '../../platform/waits.js'
+import type { ClientClock } from '../../platform/clock.ts'
+import { NEVER_ABORTS, onAbort } from '../../platform/waits.ts'
 
 /** Calls whose timeout is shorter than the work would otherwise never see it done. */
 const UNWANTED_MS = 1000

@@ -3,14 +3,14 @@
  * - A contender whose session ends rejoins at the end of the queue, if its client renews sessions.
  * - The znodes of kazoo and Curator count too: each recipe lists their labels.
  */
-import { internalsOf } from '../../client/session/client-internals.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { createContender, createContenders, type OwnContender } from './contender.js'
-import { KnownContenders, type WaitQueue } from './known-contenders.js'
-import { Lease } from './lease.js'
-import { PerPath } from './per-path.js'
-import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, withLimits } from './scope.js'
-import type { AnyClient } from './znodes.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { createContender, createContenders, type OwnContender } from './contender.ts'
+import { KnownContenders, type WaitQueue } from './known-contenders.ts'
+import { Lease } from './lease.ts'
+import { PerPath } from './per-path.ts'
+import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, withLimits } from './scope.ts'
+import type { AnyClient } from './znodes.ts'
 
 export type { WaitQueue }
 

@@ -1,15 +1,15 @@
 /** Calls that several recipes share: creating containers, listing children, and finding their own znodes. */
 
-import { UNSORTED } from '../../client/calls/recipe-calls.js'
-import type { Created } from '../../client/calls/transaction.js'
-import type { ClientRandom } from '../../client/channel/retry.js'
-import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { type Codec, text } from '../../client/values/codec.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { answered, Retry } from './scope.js'
+import { UNSORTED } from '../../client/calls/recipe-calls.ts'
+import type { Created } from '../../client/calls/transaction.ts'
+import type { ClientRandom } from '../../client/channel/retry.ts'
+import type { Client } from '../../client/client.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { type Codec, text } from '../../client/values/codec.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { answered, Retry } from './scope.ts'
 
 /** A client with any codec. */
 // biome-ignore lint/suspicious/noExplicitAny: recipes encode what they write themselves, so any client will do

@@ -5,19 +5,19 @@
  * - The first contender watches the holders (permits.ts). Any other watches a contender halfway to the front. So a
  *   release wakes one session, and each round of grants wakes twice as many as the last, while permits are free.
  */
-import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
-import type { Stat } from '../../client/values/stat.js'
-import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
-import { joinPath } from '../../model/tree/path.js'
-import { onAbort } from '../../platform/waits.js'
-import type { OwnContender } from '../lease/contender.js'
-import { contendersIn, inOrderOfCreation } from '../lease/contender-order.js'
-import { warnOfForeignFences } from '../lease/foreign-fences.js'
-import { answered } from '../lease/scope.js'
-import { untilGone } from '../lease/until-gone.js'
-import type { WaitQueue } from '../lease/wait-queue.js'
-import { type AnyClient, childrenOf } from '../lease/znodes.js'
-import { LOCK } from './lock.js'
+import { type HeldSession, internalsOf } from '../../client/session/client-internals.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { onAbort } from '../../platform/waits.ts'
+import type { OwnContender } from '../lease/contender.ts'
+import { contendersIn, inOrderOfCreation } from '../lease/contender-order.ts'
+import { warnOfForeignFences } from '../lease/foreign-fences.ts'
+import { answered } from '../lease/scope.ts'
+import { untilGone } from '../lease/until-gone.ts'
+import type { WaitQueue } from '../lease/wait-queue.ts'
+import { type AnyClient, childrenOf } from '../lease/znodes.ts'
+import { LOCK } from './lock.ts'
 
 /** `x` is not a hexadecimal digit, so the number cannot be mistaken for the end of the UUID. */
 export const MARK = /-x(\d{1,4})-lock--?\d+$/

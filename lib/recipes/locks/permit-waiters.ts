@@ -8,18 +8,18 @@
  */
 
 import { merge, Observable } from 'rxjs'
-import { op } from '../../client/calls/transaction.js'
-import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import type { OwnContender } from '../lease/contender.js'
-import { contendersIn, inOrderOfCreation } from '../lease/contender-order.js'
-import { sharedRead } from '../lease/per-path.js'
-import { answered, sleep, stateWhere } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { MARK, PermitQueue, type Reached, type SemaphoreLayout, wantedBy } from './permit-queue.js'
+import { op } from '../../client/calls/transaction.ts'
+import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.ts'
+import { raw } from '../../client/values/codec.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import type { OwnContender } from '../lease/contender.ts'
+import { contendersIn, inOrderOfCreation } from '../lease/contender-order.ts'
+import { sharedRead } from '../lease/per-path.ts'
+import { answered, sleep, stateWhere } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { MARK, PermitQueue, type Reached, type SemaphoreLayout, wantedBy } from './permit-queue.ts'
 
 const STALLED_MS = 1000
 /** Evictions leave room for the client's other calls. */

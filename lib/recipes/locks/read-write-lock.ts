@@ -5,10 +5,10 @@
  *   `ReadLock(path, extra_lock_patterns=['__WRIT__'])`.
  */
 
-import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import type { WaitQueue } from '../lease/wait-queue.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { ANY_LOCK, FairLock, READERS, WRITERS } from './lock.js'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.ts'
+import type { WaitQueue } from '../lease/wait-queue.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { ANY_LOCK, FairLock, READERS, WRITERS } from './lock.ts'
 
 /**
  * Both sides have the methods of `Lock`. It is not reentrant: a holder that acquires either side may wait for itself.

@@ -4,21 +4,21 @@
  * - It works in small rounds, so that a peer in the same thread goes on. After a conflict, it writes smaller batches.
  * - It waits for the store once, at its end, even if it has changed nothing. An earlier call may have done its work.
  */
-import type { MultiOp } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import { answered, inDoubt, Retry, unlessAborted, type WaitOptions } from '../lease/scope.js'
-import { childrenOf } from '../lease/znodes.js'
-import { batchBytesMax, inBatches, sortedEntries, stepBytes, yieldThread } from './batches.js'
-import { putBackSteps } from './dead-letters.js'
-import { wasWaitingAt } from './delivery-record.js'
-import { type ItemState, readStates, removalSteps } from './item-states.js'
-import type { QueueContext, RunStep } from './queue-context.js'
-import { sync, writeOnce } from './queue-controls.js'
-import { keyRemovalSteps } from './queue-keys.js'
-import { hashOf } from './queue-layout.js'
+import type { MultiOp } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import { answered, inDoubt, Retry, unlessAborted, type WaitOptions } from '../lease/scope.ts'
+import { childrenOf } from '../lease/znodes.ts'
+import { batchBytesMax, inBatches, sortedEntries, stepBytes, yieldThread } from './batches.ts'
+import { putBackSteps } from './dead-letters.ts'
+import { wasWaitingAt } from './delivery-record.ts'
+import { type ItemState, readStates, removalSteps } from './item-states.ts'
+import type { QueueContext, RunStep } from './queue-context.ts'
+import { sync, writeOnce } from './queue-controls.ts'
+import { keyRemovalSteps } from './queue-keys.ts'
+import { hashOf } from './queue-layout.ts'
 
 /**
  * Options of `purge`, `putBackAll` and `discardAll` of a `Queue`. A tool uses them to change no more than its user has

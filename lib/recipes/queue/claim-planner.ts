@@ -4,15 +4,15 @@
  * - A batch is bounded by its calls, by the bytes of its read, and by those of its values.
  * - After a refused read, as many items are read singly.
  */
-import { isTransient } from '../../client/channel/retry.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { jitter } from '../../platform/waits.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import { isUnknown } from '../lease/scope.js'
-import { batchBytesMax, inBatches, stepBytes } from './batches.js'
-import { type FreeItem, readItems } from './queue-claim.js'
-import type { QueueContext } from './queue-context.js'
+import { isTransient } from '../../client/channel/retry.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { jitter } from '../../platform/waits.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import { isUnknown } from '../lease/scope.ts'
+import { batchBytesMax, inBatches, stepBytes } from './batches.ts'
+import { type FreeItem, readItems } from './queue-claim.ts'
+import type { QueueContext } from './queue-context.ts'
 
 /** How much `#choice` grows after a collision. It shrinks by 1 after a success. */
 const CHOICE_GROWS = 4

@@ -1,19 +1,19 @@
 /** The failed items of a queue, with the reason. They stay until the application puts them back or discards them. */
 
-import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { json, raw } from '../../client/values/codec.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { once } from '../lease/once.js'
-import { answered } from '../lease/scope.js'
-import { childrenOf } from '../lease/znodes.js'
-import { sortedEntries, yieldThread } from './batches.js'
-import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext, RunStep } from './queue-context.js'
-import type { Failure } from './queue-item.js'
-import { keyRemovalSteps, newItemSteps } from './queue-keys.js'
-import { deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.js'
+import { type MultiOp, op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { json, raw } from '../../client/values/codec.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { once } from '../lease/once.ts'
+import { answered } from '../lease/scope.ts'
+import { childrenOf } from '../lease/znodes.ts'
+import { sortedEntries, yieldThread } from './batches.ts'
+import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.ts'
+import type { QueueContext, RunStep } from './queue-context.ts'
+import type { Failure } from './queue-item.ts'
+import { keyRemovalSteps, newItemSteps } from './queue-keys.ts'
+import { deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.ts'
 
 /** An item that a `Queue` no longer delivers, and why. */
 export interface DeadLetter<T> {

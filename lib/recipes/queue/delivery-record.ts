@@ -6,16 +6,16 @@
  * - Takers of release 0.5 write no records. So a delivery that ended before `returned/` existed is a failure.
  * - The record is optional. Without it a delivery looks lost, and the queue still works.
  */
-import { op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { json, tryDecode } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { answered } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { QueueFolders } from './queue-folders.js'
-import type { QueueLayout } from './queue-layout.js'
+import { op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { json, tryDecode } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { answered } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { QueueFolders } from './queue-folders.ts'
+import type { QueueLayout } from './queue-layout.ts'
 
 export interface DeliveryRecord {
   /** How many deliveries the record describes. */

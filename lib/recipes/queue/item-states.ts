@@ -2,19 +2,19 @@
  * Reads the state of items that the caller does not hold, and has the steps that remove one.
  * A read may be outdated. So those steps fail if a taker has the item, or if it has left the state that was read.
  */
-import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import { answered } from '../lease/scope.js'
-import { childrenOf } from '../lease/znodes.js'
-import { batchBytesMax, stepBytes, yieldAfterListing } from './batches.js'
-import type { QueueContext } from './queue-context.js'
-import { delayOf, hashOf, type QueueLayout } from './queue-layout.js'
+import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { raw } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import { answered } from '../lease/scope.ts'
+import { childrenOf } from '../lease/znodes.ts'
+import { batchBytesMax, stepBytes, yieldAfterListing } from './batches.ts'
+import type { QueueContext } from './queue-context.ts'
+import { delayOf, hashOf, type QueueLayout } from './queue-layout.ts'
 
 /** The state of an item of a `Queue`. */
 export type ItemStatus = 'waiting' | 'delayed' | 'running' | 'dead'

@@ -1,10 +1,10 @@
 /** The state that the parts of one queue share. */
-import type { LeaderTime } from '../lease/leader-time.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { QueueFolders } from './queue-folders.js'
-import type { QueueLayout } from './queue-layout.js'
-import type { QueueRules } from './queue-options.js'
-import type { SharedFinishes } from './shared-finishes.js'
+import type { LeaderTime } from '../lease/leader-time.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { QueueFolders } from './queue-folders.ts'
+import type { QueueLayout } from './queue-layout.ts'
+import type { QueueRules } from './queue-options.ts'
+import type { SharedFinishes } from './shared-finishes.ts'
 
 export interface QueueContext extends QueueRules {
   /** Its writes do not wait for the store. A crash that undoes one at most delivers an item again. */

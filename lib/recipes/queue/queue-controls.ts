@@ -3,22 +3,22 @@
  * - No call touches a running item.
  * - A call that finds nothing to do waits until the store has that state, as its write would.
  */
-import { UNSORTED } from '../../client/calls/recipe-calls.js'
-import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
-import { endOfDelay, queueFigures } from '../../model/tree/background-work.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { Clock } from '../../platform/clock.js'
-import { NEVER_ABORTS } from '../../platform/waits.js'
-import { inOneSession, once } from '../lease/once.js'
-import { answered, isUnknown, Retry, unlessAborted, untilDone } from '../lease/scope.js'
-import { uuid } from '../lease/znodes.js'
-import { lacksSpace } from '../refused-writes.js'
-import { yieldAfterListing } from './batches.js'
-import { type ItemStatus, isConflict, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext } from './queue-context.js'
-import { keyRemovalSteps, nextRunOf, readKeys } from './queue-keys.js'
+import { UNSORTED } from '../../client/calls/recipe-calls.ts'
+import { type MultiOp, op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { raw } from '../../client/values/codec.ts'
+import { endOfDelay, queueFigures } from '../../model/tree/background-work.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { NEVER_ABORTS } from '../../platform/waits.ts'
+import { inOneSession, once } from '../lease/once.ts'
+import { answered, isUnknown, Retry, unlessAborted, untilDone } from '../lease/scope.ts'
+import { uuid } from '../lease/znodes.ts'
+import { lacksSpace } from '../refused-writes.ts'
+import { yieldAfterListing } from './batches.ts'
+import { type ItemStatus, isConflict, removalSteps, unlessMissing } from './item-states.ts'
+import type { QueueContext } from './queue-context.ts'
+import { keyRemovalSteps, nextRunOf, readKeys } from './queue-keys.ts'
 
 /** How many items of a `Queue` are in each state. */
 export type QueueCounts = Readonly<Record<ItemStatus, number>>

@@ -4,17 +4,17 @@
  * - That time is too late if a clock was ahead when it was written. So a delay is also over when this process has known
  *   it for its whole length. That needs no wall clock, and is never early.
  */
-import { op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import { READING_MS_MAX } from '../lease/leader-time.js'
-import { sharedRead } from '../lease/per-path.js'
-import { answered } from '../lease/scope.js'
-import type { QueueContext } from './queue-context.js'
-import { delayOf, lengthOf } from './queue-layout.js'
+import { op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { raw } from '../../client/values/codec.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import { READING_MS_MAX } from '../lease/leader-time.ts'
+import { sharedRead } from '../lease/per-path.ts'
+import { answered } from '../lease/scope.ts'
+import type { QueueContext } from './queue-context.ts'
+import { delayOf, lengthOf } from './queue-layout.ts'
 
 /** The most delays that one pass ends. */
 const ENDS_AT_ONCE = 100

@@ -1,12 +1,12 @@
 /** Creates the folders of a queue, and knows the ACL of its znodes. */
 
-import { internalsOf } from '../../client/session/client-internals.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { aclFor } from '../lease/protection.js'
-import { answered, unlessAborted } from '../lease/scope.js'
-import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { QueueLayout } from './queue-layout.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { aclFor } from '../lease/protection.ts'
+import { answered, unlessAborted } from '../lease/scope.ts'
+import { SharedWork, unlessCancelled } from '../lease/shared-work.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { QueueLayout } from './queue-layout.ts'
 
 /** A changed ACL of the queue's path applies to new znodes after this time at the latest. */
 const KEPT_MS = 10_000

@@ -7,20 +7,20 @@
  * - An item without its pointer is outdated. A taker removes it, and does not run it.
  */
 import { createHash } from 'node:crypto'
-import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { raw, text } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { parseAs } from '../../model/members/member-list.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { isWhole } from '../../platform/option-checks.js'
-import type { TimeBounds } from '../lease/leader-time.js'
-import { answered, Retry } from '../lease/scope.js'
-import { childrenOf, uuid } from '../lease/znodes.js'
-import { type ItemState, type ReadContext, readStates, removalSteps, unlessMissing } from './item-states.js'
-import type { QueueContext } from './queue-context.js'
+import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { raw, text } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { parseAs } from '../../model/members/member-list.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import type { TimeBounds } from '../lease/leader-time.ts'
+import { answered, Retry } from '../lease/scope.ts'
+import { childrenOf, uuid } from '../lease/znodes.ts'
+import { type ItemState, type ReadContext, readStates, removalSteps, unlessMissing } from './item-states.ts'
+import type { QueueContext } from './queue-context.ts'
 import {
   HASH_LENGTH,
   hashOf,
@@ -29,7 +29,7 @@ import {
   nextNumber,
   priorityOf,
   type QueueLayout,
-} from './queue-layout.js'
+} from './queue-layout.ts'
 
 type Steps = MultiOp<Uint8Array>[]
 

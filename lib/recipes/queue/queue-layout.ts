@@ -16,13 +16,13 @@
  * | `puts/<uuid>` | ephemeral: the receipt of a recent write that needed no reservation |
  */
 
-import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { text } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { TimeBounds } from '../lease/leader-time.js'
-import { compareSequence, sequenceOf } from '../lease/sequence.js'
+import { type MultiOp, op } from '../../client/calls/transaction.ts'
+import { text } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { TimeBounds } from '../lease/leader-time.ts'
+import { compareSequence, sequenceOf } from '../lease/sequence.ts'
 
 export const TAKER = '-taker-'
 const TIME_DIGITS = 15

@@ -1,23 +1,23 @@
 /** The options of a `Queue`, their checks, and the codecs and the back-off that follow from them. */
-import { callbackLog } from '../../client/session/callback.js'
-import { codecOf, internalsOf } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { type Codec, json, raw } from '../../client/values/codec.js'
+import { callbackLog } from '../../client/session/callback.ts'
+import { codecOf, internalsOf } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { type Codec, json, raw } from '../../client/values/codec.ts'
 import {
   checkSchema,
   type StandardSchema,
   withoutSchema,
   withoutUpdates,
   withSchema,
-} from '../../client/values/schema.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { isBytes } from '../../model/is-bytes.js'
-import { onRejection } from '../../platform/async-context.js'
-import { isWhole } from '../../platform/option-checks.js'
-import { backOff } from '../../platform/waits.js'
-import type { RecipeOptions } from '../lease/recipe-options.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { DeliveryLimit } from './delivery-record.js'
+} from '../../client/values/schema.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import { onRejection } from '../../platform/async-context.ts'
+import { isWhole } from '../../platform/option-checks.ts'
+import { backOff } from '../../platform/waits.ts'
+import type { RecipeOptions } from '../lease/recipe-options.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { DeliveryLimit } from './delivery-record.ts'
 
 /** A Standard Schema of zod, valibot or arktype, with the types of its output and of its input. */
 export type ItemSchema<Output, Input = unknown> = StandardSchema<Output> & {

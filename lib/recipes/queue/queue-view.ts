@@ -7,18 +7,18 @@
  */
 
 import { defer, NEVER, Observable, ReplaySubject, share } from 'rxjs'
-import { internalsOf } from '../../client/session/client-internals.js'
-import type { ZnodeEvent } from '../../client/streams/streams.js'
-import { hasCode } from '../../model/errors.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { InUse } from '../lease/in-use.js'
-import { answered, Retry, sleep } from '../lease/scope.js'
-import { childrenOf } from '../lease/znodes.js'
-import { createRecordFolder } from './delivery-record.js'
-import type { QueueContext } from './queue-context.js'
-import { sweepKeys } from './queue-keys.js'
-import { compareTakers, compareText, delayOf, hashOf, type QueueLayout } from './queue-layout.js'
-import { type RecordedPosition, RetryOrder, readPositions } from './retry-order.js'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import type { ZnodeEvent } from '../../client/streams/streams.ts'
+import { hasCode } from '../../model/errors.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { InUse } from '../lease/in-use.ts'
+import { answered, Retry, sleep } from '../lease/scope.ts'
+import { childrenOf } from '../lease/znodes.ts'
+import { createRecordFolder } from './delivery-record.ts'
+import type { QueueContext } from './queue-context.ts'
+import { sweepKeys } from './queue-keys.ts'
+import { compareTakers, compareText, delayOf, hashOf, type QueueLayout } from './queue-layout.ts'
+import { type RecordedPosition, RetryOrder, readPositions } from './retry-order.ts'
 
 const KEPT_MS = 10_000
 const SWEEP_AFTER_MS = 100

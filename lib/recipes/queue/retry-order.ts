@@ -4,16 +4,16 @@
  * - A view that sees the retry's delay end also puts it behind the items that were put during that delay.
  * - A stop or a crash writes no position, so the item keeps the one that it has.
  */
-import { op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { json } from '../../client/values/codec.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { callsAtOnce } from '../lease/concurrency-limit.js'
-import { answered } from '../lease/scope.js'
-import { batchBytesMax, stepBytes } from './batches.js'
-import { type RetryPosition, retryPositionIn } from './delivery-record.js'
-import type { ReadContext } from './item-states.js'
-import { compareEntries, numberedEntry, numberOf, priorityOf } from './queue-layout.js'
+import { op } from '../../client/calls/transaction.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { json } from '../../client/values/codec.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { callsAtOnce } from '../lease/concurrency-limit.ts'
+import { answered } from '../lease/scope.ts'
+import { batchBytesMax, stepBytes } from './batches.ts'
+import { type RetryPosition, retryPositionIn } from './delivery-record.ts'
+import type { ReadContext } from './item-states.ts'
+import { compareEntries, numberedEntry, numberOf, priorityOf } from './queue-layout.ts'
 
 const READS_AT_ONCE = 250
 

@@ -4,9 +4,9 @@
  * - If the store is late, the taker gives the claim up, and skips the later puts. So the stored items go on.
  */
 import { type Observable, Subject } from 'rxjs'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { hasCode } from '../../model/errors.js'
-import { onSettled, waitFor } from '../../platform/waits.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { hasCode } from '../../model/errors.ts'
+import { onSettled, waitFor } from '../../platform/waits.ts'
 
 const LATE_MS = 1000
 

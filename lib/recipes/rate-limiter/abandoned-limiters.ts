@@ -5,16 +5,16 @@
  * - A folder that is created again repeats its versions. So it goes only when it has been empty for longer than a write
  *   can be in flight.
  */
-import { op } from '../../client/calls/transaction.js'
-import { type ClientInternals, chrootOf } from '../../client/session/client-internals.js'
-import { text } from '../../client/values/codec.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { EMPTY_LIMITER_MS } from '../../model/timing.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
-import { sleep } from '../lease/scope.js'
-import { foldersOf, intervalMsOf, sweep } from './key-sweeper.js'
-import { TOKENS } from './token-record.js'
-import { type TokenStore, WRITERS } from './token-store.js'
+import { op } from '../../client/calls/transaction.ts'
+import { type ClientInternals, chrootOf } from '../../client/session/client-internals.ts'
+import { text } from '../../client/values/codec.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { EMPTY_LIMITER_MS } from '../../model/timing.ts'
+import { joinPath, parentOf } from '../../model/tree/path.ts'
+import { sleep } from '../lease/scope.ts'
+import { foldersOf, intervalMsOf, sweep } from './key-sweeper.ts'
+import { TOKENS } from './token-record.ts'
+import { type TokenStore, WRITERS } from './token-store.ts'
 
 const FIRST_MS = 60_000
 const INTERVAL_MS = 600_000

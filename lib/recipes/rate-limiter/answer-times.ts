@@ -3,7 +3,7 @@
  * - Timeouts count only the time in which the event loop turns. A timer that ticks during each wait measures it.
  * - The time allowed for a write follows the mean and the deviation of recent writes, as TCP's retransmission timeout.
  */
-import type { ClientClock } from '../../platform/clock.js'
+import type { ClientClock } from '../../platform/clock.ts'
 
 const TICK_MS_MAX = 50
 /** The time allowed for the first write. */

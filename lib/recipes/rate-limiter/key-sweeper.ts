@@ -5,17 +5,17 @@
  * - TTL znodes cannot do this: their deletion does not change the folder's version, and Apache ZooKeeper disables them.
  */
 
-import { op } from '../../client/calls/transaction.js'
-import { text } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import { currentContext } from '../../platform/async-context.js'
-import { InUse } from '../lease/in-use.js'
-import { sleep, untilDone } from '../lease/scope.js'
-import { ANSWER_MS } from './portion-plan.js'
-import { countAt } from './token-record.js'
-import type { TokenStore } from './token-store.js'
+import { op } from '../../client/calls/transaction.ts'
+import { text } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { currentContext } from '../../platform/async-context.ts'
+import { InUse } from '../lease/in-use.ts'
+import { sleep, untilDone } from '../lease/scope.ts'
+import { ANSWER_MS } from './portion-plan.ts'
+import { countAt } from './token-record.ts'
+import type { TokenStore } from './token-store.ts'
 
 const INTERVAL_MS_MIN = 5000
 const INTERVAL_MS_MAX = 3_600_000

@@ -6,13 +6,13 @@
  *   that time and a whole window. So neither a frozen process nor a late answer grants it late.
  * - The rest of a portion is given back once at most. After a lost answer, tokens stay counted.
  */
-import { hasCode } from '../../model/errors.js'
-import { onAbort } from '../../platform/waits.js'
-import { isUnknown, sleep } from '../lease/scope.js'
-import { FIRST_WRITE_MS } from './answer-times.js'
-import type { KeySweeper } from './key-sweeper.js'
-import { ANSWER_MS, answerMsOf, covers, planOf } from './portion-plan.js'
-import { DRIFT } from './token-clock.js'
+import { hasCode } from '../../model/errors.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { isUnknown, sleep } from '../lease/scope.ts'
+import { FIRST_WRITE_MS } from './answer-times.ts'
+import type { KeySweeper } from './key-sweeper.ts'
+import { ANSWER_MS, answerMsOf, covers, planOf } from './portion-plan.ts'
+import { DRIFT } from './token-clock.ts'
 import {
   BLOCK,
   countAt,
@@ -23,9 +23,9 @@ import {
   timeOfCount,
   withoutNewest,
   withoutUnused,
-} from './token-record.js'
-import type { KeyState, TokenStore } from './token-store.js'
-import { WriterQueue } from './writer-queue.js'
+} from './token-record.ts'
+import type { KeyState, TokenStore } from './token-store.ts'
+import { WriterQueue } from './writer-queue.ts'
 
 /** The answer of a `RateLimiter`. Its numbers are as this process last saw them. */
 export interface RateLimitDecision {

@@ -3,20 +3,20 @@
  * It ends the calls that wait too long, and decides them by the option `whenUnavailable`.
  */
 
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { currentContext } from '../../platform/async-context.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { InUse } from '../lease/in-use.js'
-import { inDoubt, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import { sweepAbandoned } from './abandoned-limiters.js'
-import { KeySweeper } from './key-sweeper.js'
-import { KeyTokens, type Question, type RateLimitDecision } from './key-tokens.js'
-import type { Rate } from './token-record.js'
-import { TokenStore } from './token-store.js'
-import { fallbackOf, type WhenUnavailable } from './when-unavailable.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { currentContext } from '../../platform/async-context.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { InUse } from '../lease/in-use.ts'
+import { inDoubt, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import { sweepAbandoned } from './abandoned-limiters.ts'
+import { KeySweeper } from './key-sweeper.ts'
+import { KeyTokens, type Question, type RateLimitDecision } from './key-tokens.ts'
+import type { Rate } from './token-record.ts'
+import { TokenStore } from './token-store.ts'
+import { fallbackOf, type WhenUnavailable } from './when-unavailable.ts'
 
 export interface KeysOptions {
   readonly whenUnavailable?: WhenUnavailable | undefined

@@ -3,12 +3,12 @@
  * one limiter of a store for a framework. Release 0.3 made them, and up to 0.11 a store counts in them.
  * - One transaction deletes a key and adds its tokens, so processes that move at once count nothing twice.
  */
-import { except } from '../../client/session/reply-error.js'
-import { hasCode } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import { foldersOf } from './key-sweeper.js'
-import { BLOCK, spentIn, TOKENS } from './token-record.js'
-import type { TokenStore } from './token-store.js'
+import { except } from '../../client/session/reply-error.ts'
+import { hasCode } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { foldersOf } from './key-sweeper.ts'
+import { BLOCK, spentIn, TOKENS } from './token-record.ts'
+import type { TokenStore } from './token-store.ts'
 
 const NAME = /^\d+-per-\d+ms(-blocked-\d+ms)?$/
 

@@ -4,8 +4,8 @@
  * thus lowers what a steady client gets, so portions shorten as a key nears its limit.
  */
 
-import { TOKEN_WRITE_MS_MAX } from '../../model/timing.js'
-import { countAt, loadOf, merged, portionMsOf, type Rate, type Spent } from './token-record.js'
+import { TOKEN_WRITE_MS_MAX } from '../../model/timing.ts'
+import { countAt, loadOf, merged, portionMsOf, type Rate, type Spent } from './token-record.ts'
 
 /** A portion is at most this part of the free tokens. So the last ten are taken one by one, by any process. */
 const SHARE_MAX = 0.1

@@ -3,8 +3,8 @@
  * A token is counted in the tree before it is granted, and stays counted for a whole window after its last possible
  * use. A fault can therefore waste tokens, but cannot add any. With `durable: false`, `memory/` counts instead.
  */
-import { badArguments } from '../../client/values/client-options.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import { TIMER_MS_MAX } from '../../model/timing.ts'
 import {
   anyValue,
   type Checks,
@@ -15,18 +15,18 @@ import {
   throwIfAny,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
-import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { beforeWaiting, checkWait, sleep, type WaitOptions, withLimits } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { RateLimitDecision } from './key-tokens.js'
-import type { Keys } from './limited-keys.js'
-import { MemoryKeys } from './memory/memory-keys.js'
-import { SharedCounts } from './memory/shared-counts.js'
-import { durableKeys } from './throttler-keys.js'
-import { LIMIT_MAX, type Rate } from './token-record.js'
-import { RETRY_MS } from './when-unavailable.js'
+} from '../../platform/option-checks.ts'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.ts'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.ts'
+import { beforeWaiting, checkWait, sleep, type WaitOptions, withLimits } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { RateLimitDecision } from './key-tokens.ts'
+import type { Keys } from './limited-keys.ts'
+import { MemoryKeys } from './memory/memory-keys.ts'
+import { SharedCounts } from './memory/shared-counts.ts'
+import { durableKeys } from './throttler-keys.ts'
+import { LIMIT_MAX, type Rate } from './token-record.ts'
+import { RETRY_MS } from './when-unavailable.ts'
 
 /** The options of a `RateLimiter` other than its rate. The stores for frameworks take them too. */
 export interface RateLimitStoreOptions extends AclOptions {

@@ -2,15 +2,15 @@
  * The keys of a `RateLimiter` at a path such as `/limits/default-100-per-60000ms`, which programs open to read or reset
  * the hits of @nestjs/throttler. Those are in `/limits/default-hits`, once the storage has moved any keys at that path.
  */
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { except } from '../../client/session/reply-error.js'
-import { joinPath } from '../../model/tree/path.js'
-import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { Question, RateLimitDecision } from './key-tokens.js'
-import { type Keys, type KeysOptions, LimitedKeys, TIMEOUT_MS } from './limited-keys.js'
-import { type Rate, TOKENS } from './token-record.js'
-import { fallbackOf } from './when-unavailable.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { except } from '../../client/session/reply-error.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import { untilDone, type WaitOptions, withLimits } from '../lease/scope.ts'
+import type { AnyClient } from '../lease/znodes.ts'
+import type { Question, RateLimitDecision } from './key-tokens.ts'
+import { type Keys, type KeysOptions, LimitedKeys, TIMEOUT_MS } from './limited-keys.ts'
+import { type Rate, TOKENS } from './token-record.ts'
+import { fallbackOf } from './when-unavailable.ts'
 
 /** The keys of a durable `RateLimiter`. */
 export function durableKeys(zk: AnyClient, path: string, rate: Rate, options: KeysOptions): Keys {

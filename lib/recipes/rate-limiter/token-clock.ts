@@ -4,8 +4,8 @@
  * - `hasExpired` is certain, and needs no wall clock. It frees tokens while the ensemble's time does not
  *   advance, as after the leader's clock was set back (C12).
  */
-import type { Stat } from '../../client/values/stat.js'
-import type { ClientClock, Clock } from '../../platform/clock.js'
+import type { Stat } from '../../client/values/stat.ts'
+import type { ClientClock, Clock } from '../../platform/clock.ts'
 
 /** The drift between monotonic clocks that leases allow for too. */
 export const DRIFT = 0.01

@@ -4,9 +4,9 @@
  * - A writer cannot know the time of its write. So it stores what it asks for, and the write's `mtime` decides how much
  *   it gets. Every reader computes the same result, and that never exceeds the limit.
  */
-import { type Codec, json } from '../../client/values/codec.js'
-import type { Stat } from '../../client/values/stat.js'
-import { TOKEN_WRITE_MS_MAX } from '../../model/timing.js'
+import { type Codec, json } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { TOKEN_WRITE_MS_MAX } from '../../model/timing.ts'
 
 /** The child of a limiter's path that has its znodes. */
 export const TOKENS = 'tokens'

@@ -1,8 +1,8 @@
 /** The option `whenUnavailable`: decides a call that a rate limiter could not count, and warns of that. */
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { RateLimitDecision } from './key-tokens.js'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import type { RateLimitDecision } from './key-tokens.ts'
 
 export type WhenUnavailable = 'refuse' | 'allow' | 'throw'
 

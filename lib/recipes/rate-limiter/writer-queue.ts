@@ -4,10 +4,10 @@
  * - The first ticket's process writes, and deletes its ticket in that transaction.
  * - K12 rests on the version checks alone. So a process may delete a ticket that stays first for too long.
  */
-import { isTransient } from '../../client/channel/retry.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
-import type { TokenStore } from './token-store.js'
+import { isTransient } from '../../client/channel/retry.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { joinPath } from '../../model/tree/path.ts'
+import type { TokenStore } from './token-store.ts'
 
 const LOSSES_MAX = 2
 /** How long a ticket may stay first, unless writes are slow. */

@@ -2,8 +2,8 @@
  * The due times of a cron expression. croner parses it, and is loaded with the first schedule.
  * Times are ms since 1970 and are passed in, so croner reads no clock.
  */
-import { badArguments } from '../../client/values/client-options.js'
-import { requirePackage } from '../../model/require-package.js'
+import { badArguments } from '../../client/values/client-options.ts'
+import { requirePackage } from '../../model/require-package.ts'
 
 export interface CronTimes {
   /** The first time after `since`. Undefined if there is none. */

@@ -5,9 +5,9 @@
  *   had at its time all make it due. So a rollout drops no such run, and a change starts no other.
  * - `since` never goes back, so no run repeats while processes have different expressions.
  */
-import { hasCode } from '../../model/errors.js'
-import { type CronTimes, cronTimes } from './cron-times.js'
-import { interrupted, type SavedState } from './schedule-state.js'
+import { hasCode } from '../../model/errors.ts'
+import { type CronTimes, cronTimes } from './cron-times.ts'
+import { interrupted, type SavedState } from './schedule-state.ts'
 
 export interface Expression {
   readonly cron: string

@@ -4,8 +4,8 @@
  * - A `since` far in the future was written while a clock was ahead. The schedule then continues from the present.
  * - `running` is written before a run begins. A new leader that finds it knows that the run was interrupted.
  */
-import { type RunTally, tallyOf } from '../../model/tree/run-tally.js'
-import type { CronTimes } from './cron-times.js'
+import { type RunTally, tallyOf } from '../../model/tree/run-tally.ts'
+import type { CronTimes } from './cron-times.ts'
 
 /** A run, as others see it. */
 export interface ScheduledRun {

@@ -4,8 +4,8 @@
  * - Each write of messages also sets `PATH/messages`, which subscribers watch.
  * - `PATH/receipt-UUID` is ephemeral. It tells a publisher whether an unanswered write took effect.
  */
-import { joinPath, sequenceSuffix } from '../../model/tree/path.js'
-import { compareSequence, sequenceOf } from '../lease/sequence.js'
+import { joinPath, sequenceSuffix } from '../../model/tree/path.ts'
+import { compareSequence, sequenceOf } from '../lease/sequence.ts'
 
 const MESSAGE = 'm-'
 

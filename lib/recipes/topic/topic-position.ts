@@ -1,8 +1,8 @@
 /** The position of a subscriber in a topic, and its token. docs/internals/format.md has the format. */
-import { ZooKeeperError } from '../../model/errors.js'
-import { fenceOf } from '../../model/fence.js'
-import type { LossyRestore } from '../../model/messages/durability.js'
-import { zxidFromBigint } from '../../model/zxid.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { fenceOf } from '../../model/fence.ts'
+import type { LossyRestore } from '../../model/messages/durability.ts'
+import { zxidFromBigint } from '../../model/zxid.ts'
 
 export interface Position {
   /** Tells a folder from one that was deleted. The epoch of the last loss before the position follows, if any. */

@@ -3,14 +3,14 @@
  * - Subscribers that need the same message or listing at about the same time get the answer of one call.
  * - All topics of a client share one limit of reads in flight, which leaves room for the calls of the application.
  */
-import { op } from '../../client/calls/transaction.js'
-import type { Client } from '../../client/client.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
-import { PerPath } from '../lease/per-path.js'
-import { numbersIn, type TopicLayout } from './topic-layout.js'
+import { op } from '../../client/calls/transaction.ts'
+import type { Client } from '../../client/client.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.ts'
+import { PerPath } from '../lease/per-path.ts'
+import { numbersIn, type TopicLayout } from './topic-layout.ts'
 
 /** How many messages a subscriber asks for at once, and how many are kept for the others. */
 export const READS_AT_ONCE = 250

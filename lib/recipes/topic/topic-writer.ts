@@ -6,22 +6,22 @@
  * - A publisher trims the backlog before its next write, so the backlog is bounded at any rate.
  */
 
-import { withoutStoreWait } from '../../client/calls/recipe-calls.js'
-import { op } from '../../client/calls/transaction.js'
-import type { Client } from '../../client/client.js'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
-import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { onAbort } from '../../platform/waits.js'
-import { bytesAtOnce } from '../lease/concurrency-limit.js'
-import { inOneSession, once } from '../lease/once.js'
-import { aclFor } from '../lease/protection.js'
-import { answered, inDoubt, isUnknown, Retry, untilDone } from '../lease/scope.js'
-import { SharedWork } from '../lease/shared-work.js'
-import { type AnyClient, childrenOf, inContainers, uuid } from '../lease/znodes.js'
-import { numbersIn, type TopicLayout } from './topic-layout.js'
+import { withoutStoreWait } from '../../client/calls/recipe-calls.ts'
+import { op } from '../../client/calls/transaction.ts'
+import type { Client } from '../../client/client.ts'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.ts'
+import { raw } from '../../client/values/codec.ts'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { RateLimit } from '../../model/rate-limit.ts'
+import type { Acl } from '../../model/tree/acl.ts'
+import { onAbort } from '../../platform/waits.ts'
+import { bytesAtOnce } from '../lease/concurrency-limit.ts'
+import { inOneSession, once } from '../lease/once.ts'
+import { aclFor } from '../lease/protection.ts'
+import { answered, inDoubt, isUnknown, Retry, untilDone } from '../lease/scope.ts'
+import { SharedWork } from '../lease/shared-work.ts'
+import { type AnyClient, childrenOf, inContainers, uuid } from '../lease/znodes.ts'
+import { numbersIn, type TopicLayout } from './topic-layout.ts'
 
 const MESSAGE_BYTES_MAX = 65_536
 const WAITING_MAX = 10_000

@@ -4,11 +4,11 @@
  * - An observable that ends without any valid value fails the call, which would otherwise wait for ever.
  */
 import { map, type Observable } from 'rxjs'
-import { callbackLog } from '../../client/session/callback.js'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { badArguments } from '../../client/values/client-options.js'
-import { isObservable } from '../../platform/returned-work.js'
-import { ownObservable } from './own-observable.js'
+import { callbackLog } from '../../client/session/callback.ts'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { badArguments } from '../../client/values/client-options.ts'
+import { isObservable } from '../../platform/returned-work.ts'
+import { ownObservable } from './own-observable.ts'
 
 /** Converts each value, for an integration that imports no RxJS itself. */
 export function mapOption<T, R>(values$: Observable<T>, convert: (value: T) => R): Observable<R> {

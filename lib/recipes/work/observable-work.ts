@@ -5,13 +5,13 @@
  *   pass the grant on. It goes on if the holder has given the grant back, as with `item.done()`.
  */
 import { Observable, type Subscriber, Subscription } from 'rxjs'
-import { callbackLog } from '../../client/session/callback.js'
-import { hasCode, type ZooKeeperError } from '../../model/errors.js'
-import { parentOf } from '../../model/tree/path.js'
-import { onAbort, onSettled } from '../../platform/waits.js'
-import { type Lease, lossOf } from '../lease/lease.js'
-import { ownObservable } from './own-observable.js'
-import { runTimeoutOf } from './run-timeout.js'
+import { callbackLog } from '../../client/session/callback.ts'
+import { hasCode, type ZooKeeperError } from '../../model/errors.ts'
+import { parentOf } from '../../model/tree/path.ts'
+import { onAbort, onSettled } from '../../platform/waits.ts'
+import { type Lease, lossOf } from '../lease/lease.ts'
+import { ownObservable } from './own-observable.ts'
+import { runTimeoutOf } from './run-timeout.ts'
 
 /** One subscription. Create it, add further reasons to cancel it, and then call `subscribe`. */
 export class ObservableWork {

@@ -1,6 +1,6 @@
 /** Lets the recipes subscribe to an application's observable, whichever library has made it. */
 import { Observable, type Observer, type Unsubscribable } from 'rxjs'
-import { interopKeyOf, isPlatformObservable } from '../../platform/returned-work.js'
+import { interopKeyOf, isPlatformObservable } from '../../platform/returned-work.ts'
 
 interface Foreign<T> {
   subscribe(observer: Observer<T>, options?: { readonly signal: AbortSignal }): Unsubscribable | undefined

@@ -1,10 +1,10 @@
 /** The option `runTimeoutMs` of locks, of schedules and of the workers of queues. */
-import { type CallbackSite, callbackLog } from '../../client/session/callback.js'
-import type { ClientInternals } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { LogFields } from '../../platform/logger.js'
-import { waitFor } from '../../platform/waits.js'
-import type { Lease } from '../lease/lease.js'
+import { type CallbackSite, callbackLog } from '../../client/session/callback.ts'
+import type { ClientInternals } from '../../client/session/client-internals.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { LogFields } from '../../platform/logger.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { Lease } from '../lease/lease.ts'
 
 interface Run {
   readonly runTimeoutMs: number | undefined

@@ -5,15 +5,15 @@
  * - One that has no leader keeps its copy. It gets a new peer when the fleet has gone on without it (own-peer.ts).
  * - One that has been alone since the loss keeps its session, because no other member needs to reach it.
  */
-import { durable } from '../../client/durable.js'
-import type { OpenedPeer } from '../../host/peer.js'
-import { readRecent, readRenewed } from '../../host/status/peer-inspection.js'
-import { blockingCause, FAILED, type Health, type HealthCause, withCause } from '../../model/health-causes.js'
-import { SESSION_CLOSE_MS } from '../../model/timing.js'
-import type { ClientClock, Clock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import { pause } from '../../platform/waits.js'
-import type { MovableAddress } from '../own-network.js'
+import { durable } from '../../client/durable.ts'
+import type { OpenedPeer } from '../../host/peer.ts'
+import { readRecent, readRenewed } from '../../host/status/peer-inspection.ts'
+import { blockingCause, FAILED, type Health, type HealthCause, withCause } from '../../model/health-causes.ts'
+import { SESSION_CLOSE_MS } from '../../model/timing.ts'
+import type { ClientClock, Clock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { pause } from '../../platform/waits.ts'
+import type { MovableAddress } from '../own-network.ts'
 
 const LOOK_MS = 2000
 const CONFIRM_MS = 5000

@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isLoopback } from '../../../transports/tcp/tcp-address.js'
-import { attempt } from '../files.js'
-import { isInContainer } from '../peer-variables.js'
-import type { Variables } from '../variables.js'
+import { isLoopback } from '../../../transports/tcp/tcp-address.ts'
+import { attempt } from '../files.ts'
+import { isInContainer } from '../peer-variables.ts'
+import type { Variables } from '../variables.ts'
 
 const NEXT = 'Mount one named volume there in all containers. If this one is the only container, set VIVARIUM_ALONE=1'
 /** By the mounted folder. Docker, Podman and containerd name an anonymous volume by 64 hexadecimal digits. */

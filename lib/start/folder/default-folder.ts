@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type Environment, Variables } from '../variables.js'
+import { type Environment, Variables } from '../variables.ts'
 
 export const FOLDER = '.vivarium'
 export const SECRET = 'secret'

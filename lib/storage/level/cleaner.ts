@@ -4,12 +4,12 @@
  * - The log does not wait for the tree, whose runs can be long.
  * - After a failure, the next call on the store fails.
  */
-import { clearDiscarded } from './directory/damaged-data.js'
-import type { Components } from './level-components.js'
-import { type CleaningRun, Compactor } from './leveldb/compactor.js'
-import { clearSlowly } from './leveldb/database.js'
-import type { FailStop } from './leveldb/fail-stop.js'
-import { journalRange } from './leveldb/keys.js'
+import { clearDiscarded } from './directory/damaged-data.ts'
+import type { Components } from './level-components.ts'
+import { type CleaningRun, Compactor } from './leveldb/compactor.ts'
+import { clearSlowly } from './leveldb/database.ts'
+import type { FailStop } from './leveldb/fail-stop.ts'
+import { journalRange } from './leveldb/keys.ts'
 
 const COMPACT_BYTES = 32 * 1024 * 1024
 /** Packing writes before a compaction frees anything. It may take this share of the spare space in between. */

@@ -5,22 +5,22 @@
 
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import { EMPTY_DIGEST } from '../../model/tree/digest.js'
-import { ZERO } from '../../model/zxid.js'
-import type { LogRetention } from '../log-retention.js'
-import type { Recovered, StorageIdentity } from '../storage.js'
-import { type HistoryKept, historyLimits } from '../znode-history.js'
-import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
-import { DataDirectory, takeLock } from './directory/data-directory.js'
-import { directoryIdOf, lockIdOf } from './directory/directory-owner.js'
-import { restoreOwner } from './directory/file-owner.js'
-import { readIdentity } from './directory/identity.js'
-import { isFileCopy, markAsOriginal } from './directory/inode-file.js'
-import { ownDirectory } from './directory/own-directory.js'
-import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import { EMPTY_DIGEST } from '../../model/tree/digest.ts'
+import { ZERO } from '../../model/zxid.ts'
+import type { LogRetention } from '../log-retention.ts'
+import type { Recovered, StorageIdentity } from '../storage.ts'
+import { type HistoryKept, historyLimits } from '../znode-history.ts'
+import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.ts'
+import { DataDirectory, takeLock } from './directory/data-directory.ts'
+import { directoryIdOf, lockIdOf } from './directory/directory-owner.ts'
+import { restoreOwner } from './directory/file-owner.ts'
+import { readIdentity } from './directory/identity.ts'
+import { isFileCopy, markAsOriginal } from './directory/inode-file.ts'
+import { ownDirectory } from './directory/own-directory.ts'
+import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.ts'
 import {
   clearSlowly,
   type Database,
@@ -30,15 +30,15 @@ import {
   requireLabel,
   withoutAdvice,
   writeBatch,
-} from './leveldb/database.js'
-import type { FailStop } from './leveldb/fail-stop.js'
-import { allKeys } from './leveldb/keys.js'
-import { repeatSplitDeletions } from './leveldb/split-keys.js'
-import { DurableWatermark } from './log/durable-watermark.js'
-import { epochsRecords, loadEpochs } from './log/epoch-store.js'
-import { baseRecord, LogStore } from './log/log-store.js'
-import { checkpointOperation } from './tree/checkpoint-record.js'
-import { TreeStore } from './tree/tree-store.js'
+} from './leveldb/database.ts'
+import type { FailStop } from './leveldb/fail-stop.ts'
+import { allKeys } from './leveldb/keys.ts'
+import { repeatSplitDeletions } from './leveldb/split-keys.ts'
+import { DurableWatermark } from './log/durable-watermark.ts'
+import { epochsRecords, loadEpochs } from './log/epoch-store.ts'
+import { baseRecord, LogStore } from './log/log-store.ts'
+import { checkpointOperation } from './tree/checkpoint-record.ts'
+import { TreeStore } from './tree/tree-store.ts'
 
 export interface LevelStorageOptions extends LogRetention {
   /**

@@ -1,7 +1,7 @@
 /** The data location of a `:memory:` peer. It is empty at first, and discards metadata: no later process reads it. */
-import type { PeerId } from '../../model/ids.js'
-import type { DataLocation, WatchedStorage } from '../storage.js'
-import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { DataLocation, WatchedStorage } from '../storage.ts'
+import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.ts'
 
 /** @param watched for a peer that must refuse writes when a directory outside its storage is gone */
 export function memoryLocation(

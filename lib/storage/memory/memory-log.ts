@@ -4,9 +4,9 @@
  * - The entries are one chain from `base`.
  * - Records are copied into segments, which grow with the log. Less than an eighth of a full segment is unused.
  */
-import { decodeRecordHeader, recordOf } from '../../model/codec/record.js'
-import type { Proposal, ProposalHeader } from '../../model/messages/txn.js'
-import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
+import { decodeRecordHeader, recordOf } from '../../model/codec/record.ts'
+import type { Proposal, ProposalHeader } from '../../model/messages/txn.ts'
+import { isAfter, sameZxid, type Zxid } from '../../model/zxid.ts'
 
 const SEGMENT_BYTES_MIN = 1024
 const SEGMENT_BYTES_MAX = 64 * 1024

@@ -6,23 +6,23 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import type { SharedChanges } from '../../core/tree/shared-znodes.js'
-import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
-import { decodeRecord } from '../../model/codec/record.js'
-import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
-import { pathState } from '../../model/crc32.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId, SessionId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import { EMPTY_DIGEST } from '../../model/tree/digest.js'
-import { coverageAfter, type KeptSubtree } from '../../model/tree/history-coverage.js'
-import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
-import type { ReplicaImage } from '../../model/tree/replica-image.js'
-import type { SessionRecord } from '../../model/tree/session-record.js'
-import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
+import type { SharedChanges } from '../../core/tree/shared-znodes.ts'
+import { piecesFor, statesIn } from '../../model/codec/history-piece.ts'
+import { decodeRecord } from '../../model/codec/record.ts'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.ts'
+import { pathState } from '../../model/crc32.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { PeerId, SessionId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import { EMPTY_DIGEST } from '../../model/tree/digest.ts'
+import { coverageAfter, type KeptSubtree } from '../../model/tree/history-coverage.ts'
+import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.ts'
+import type { ReplicaImage } from '../../model/tree/replica-image.ts'
+import type { SessionRecord } from '../../model/tree/session-record.ts'
+import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.ts'
 import {
   HistoryPins,
   type LogRetention,
@@ -30,9 +30,9 @@ import {
   type ResolvedRetention,
   requireRetained,
   resolveRetention,
-} from '../log-retention.js'
-import { HistoryRanges } from '../log-validator.js'
-import { chunksOfSorted } from '../snapshot-chunks.js'
+} from '../log-retention.ts'
+import { HistoryRanges } from '../log-validator.ts'
+import { chunksOfSorted } from '../snapshot-chunks.ts'
 import {
   type NoteName,
   type Recovered,
@@ -44,7 +44,7 @@ import {
   type SnapshotReader,
   type Storage,
   type StorageIdentity,
-} from '../storage.js'
+} from '../storage.ts'
 import {
   adopted,
   type HistoryKept,
@@ -53,9 +53,9 @@ import {
   outdated,
   type ReplacedQuery,
   type ZnodeHistory,
-} from '../znode-history.js'
-import { MemoryLog } from './memory-log.js'
-import { LoadedZnodes, MemoryZnodes } from './memory-znodes.js'
+} from '../znode-history.ts'
+import { MemoryLog } from './memory-log.ts'
+import { LoadedZnodes, MemoryZnodes } from './memory-znodes.ts'
 
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000

@@ -2,11 +2,11 @@
  * The znodes of a checkpoint in memory. They are a frozen state of the replica's own table, so a peer has one tree.
  * - A snapshot has the same znodes as on a disk. A system znode is in it only as an image or a checkpoint has given it.
  */
-import { FrozenZnodes } from '../../core/table/frozen-znodes.js'
-import { contentState } from '../../core/tree/digest.js'
-import { type SharedChanges, SharedZnodes } from '../../core/tree/shared-znodes.js'
-import { SYSTEM_PATHS, stored } from '../../core/tree/stored-znode.js'
-import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { FrozenZnodes } from '../../core/table/frozen-znodes.ts'
+import { contentState } from '../../core/tree/digest.ts'
+import { type SharedChanges, SharedZnodes } from '../../core/tree/shared-znodes.ts'
+import { SYSTEM_PATHS, stored } from '../../core/tree/stored-znode.ts'
+import type { StoredZnode, Znode } from '../../model/tree/znode.ts'
 
 const isSystem = (path: string) => (SYSTEM_PATHS as readonly string[]).includes(path)
 const storedAt = (path: string, znode: Znode) => stored(znode, znode.acl, contentState(path, znode.data))

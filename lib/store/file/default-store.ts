@@ -7,15 +7,15 @@
  */
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ZooKeeperError } from '../../model/errors.js'
-import { RECORD_REPAIR_MS } from '../../model/timing.js'
-import { systemClock } from '../../platform/clock.js'
-import type { DefaultFolder, ProcessState, Store } from '../store.js'
-import { FileProcesses, PROCESSES } from './file-processes.js'
-import { fileKeeper } from './folder-files.js'
-import { SILENT_MS } from './life-signs.js'
-import { watchProject } from './project-folder.js'
-import type { FleetsOfHost } from './running-fleets.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { RECORD_REPAIR_MS } from '../../model/timing.ts'
+import { systemClock } from '../../platform/clock.ts'
+import type { DefaultFolder, ProcessState, Store } from '../store.ts'
+import { FileProcesses, PROCESSES } from './file-processes.ts'
+import { fileKeeper } from './folder-files.ts'
+import { SILENT_MS } from './life-signs.ts'
+import { watchProject } from './project-folder.ts'
+import type { FleetsOfHost } from './running-fleets.ts'
 
 /** A process in another network may be about to end, and a free lock is held briefly by each process that tries it. */
 const REFUSE_AFTER_MS = 2000

@@ -10,20 +10,20 @@
 import { randomInt, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { systemClock } from '../../platform/clock.js'
-import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.js'
+import { systemClock } from '../../platform/clock.ts'
+import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.ts'
 import {
   removeFile,
   removeFolder,
   syncDirectory,
   unlessMissing,
   writeDurably,
-} from '../../storage/level/directory/durable-file.js'
-import type { FileLock } from '../../storage/level/directory/file-lock.js'
-import { isLockId, newLockId } from '../lock-id.js'
-import type { ProcessRegistry, ProcessState } from '../store.js'
-import { answerQuestions, type LifeSign, Questions } from './life-signs.js'
-import { type ProcessPlace, placeOf } from './process-place.js'
+} from '../../storage/level/directory/durable-file.ts'
+import type { FileLock } from '../../storage/level/directory/file-lock.ts'
+import { isLockId, newLockId } from '../lock-id.ts'
+import type { ProcessRegistry, ProcessState } from '../store.ts'
+import { answerQuestions, type LifeSign, Questions } from './life-signs.ts'
+import { type ProcessPlace, placeOf } from './process-place.ts'
 
 /** The folder of the locks in a store's directory. */
 export const PROCESSES = 'vivarium.processes'

@@ -9,12 +9,12 @@
 import { lstat, mkdir, stat, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { kernelHere } from '../../storage/level/directory/kernel-id.js'
-import { newLockId } from '../lock-id.js'
-import type { ProcessLocks } from '../process-locks.js'
-import type { ProcessState } from '../store.js'
-import { FileProcesses } from './file-processes.js'
-import { digest, OVERLAYFS } from './process-place.js'
+import { kernelHere } from '../../storage/level/directory/kernel-id.ts'
+import { newLockId } from '../lock-id.ts'
+import type { ProcessLocks } from '../process-locks.ts'
+import type { ProcessState } from '../store.ts'
+import { FileProcesses } from './file-processes.ts'
+import { digest, OVERLAYFS } from './process-place.ts'
 
 export interface Host {
   readonly temporaryFolders: readonly string[]

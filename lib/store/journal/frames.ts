@@ -4,8 +4,8 @@
  * - A frame is durable before the next is written. So only the last can be torn, and any other gap is damage.
  */
 import { createCipheriv, createDecipheriv, type KeyObject } from 'node:crypto'
-import { CRC_START, crcBytes, crcValue } from '../../model/crc32.js'
-import { compareZxid, getZxid, isAfter, later, setZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { CRC_START, crcBytes, crcValue } from '../../model/crc32.ts'
+import { compareZxid, getZxid, isAfter, later, setZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 
 /** The bytes before it are those of an encrypted object, and give the key. No frame shares their sector. */
 export const FRAMES_AT = 4096

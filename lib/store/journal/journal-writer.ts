@@ -1,8 +1,8 @@
 /** Appends frames to a journal. They fill its two halves in turn, so the uploads can free one while the other fills. */
 import type { KeyObject } from 'node:crypto'
-import { ZERO } from '../../model/zxid.js'
-import type { OpenObject } from '../store.js'
-import { encodeFrame, FRAMES_AT, type Frame, frameBytes } from './frames.js'
+import { ZERO } from '../../model/zxid.ts'
+import type { OpenObject } from '../store.ts'
+import { encodeFrame, FRAMES_AT, type Frame, frameBytes } from './frames.ts'
 
 export class JournalWriter {
   readonly id: number

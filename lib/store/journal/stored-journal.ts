@@ -3,16 +3,16 @@
  * - Its frames follow the latest backup, and count as layers of it.
  * - The index loses a journal only when the latest backup has all its frames, and never to an earlier leader.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { isAfter, later, type Zxid } from '../../model/zxid.js'
-import type { Clock } from '../../platform/clock.js'
-import { type BackupOrigin, dueIn, type Index, lastZxidOf, partName, type Upload } from '../backup-index.js'
-import type { BackupObjects } from '../backup-objects.js'
-import { withAppendix } from '../backup-parts.js'
-import type { EncryptedStore } from '../encrypted-store.js'
-import { ReplacedError } from '../part-reader.js'
-import { type Frame, findFrames, withoutGap } from './frames.js'
-import { JournalWriter } from './journal-writer.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { isAfter, later, type Zxid } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { type BackupOrigin, dueIn, type Index, lastZxidOf, partName, type Upload } from '../backup-index.ts'
+import type { BackupObjects } from '../backup-objects.ts'
+import { withAppendix } from '../backup-parts.ts'
+import type { EncryptedStore } from '../encrypted-store.ts'
+import { ReplacedError } from '../part-reader.ts'
+import { type Frame, findFrames, withoutGap } from './frames.ts'
+import { JournalWriter } from './journal-writer.ts'
 
 const JOURNAL_BYTES_MAX = 2 * 1024 * 1024
 /** To a reader without the index, such bytes are an upload that has just begun. */

@@ -6,7 +6,7 @@
  *   again at 0, and the clock may have stepped.
  * Times are whole seconds since 1970, and 0 stands for none.
  */
-import type { ProcessState } from '../store.js'
+import type { ProcessState } from '../store.ts'
 
 /** A run that has started this close to a process is its own, or has crashed just before its own. */
 const NEAR_SECONDS = 2

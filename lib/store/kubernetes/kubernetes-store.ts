@@ -2,10 +2,10 @@
  * A store in the ConfigMaps `vivarium.STORE.OBJECT` of one namespace. The version is the `resourceVersion`.
  * The data are encrypted already. With Secrets, the pod's Role would let it read every Secret of the namespace.
  */
-import { checkName } from '../object-name.js'
-import type { Store } from '../store.js'
-import { ACCOUNT_FOLDER, ApiServer, findAccess } from './api-server.js'
-import { ownContainer, PodProcesses } from './pod-processes.js'
+import { checkName } from '../object-name.ts'
+import type { Store } from '../store.ts'
+import { ACCOUNT_FOLDER, ApiServer, findAccess } from './api-server.ts'
+import { ownContainer, PodProcesses } from './pod-processes.ts'
 
 interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly labels?: object }

@@ -6,11 +6,11 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { type Clock, systemClock } from '../../platform/clock.js'
-import { pause } from '../../platform/waits.js'
-import type { ProcessRegistry, ProcessState } from '../store.js'
-import type { ApiServer } from './api-server.js'
-import { type ContainerStatus, finishedIn, runningSince, stateIn } from './container-runs.js'
+import { type Clock, systemClock } from '../../platform/clock.ts'
+import { pause } from '../../platform/waits.ts'
+import type { ProcessRegistry, ProcessState } from '../store.ts'
+import type { ApiServer } from './api-server.ts'
+import { type ContainerStatus, finishedIn, runningSince, stateIn } from './container-runs.ts'
 
 const ID = /^([a-z\d][a-z\d.-]*)\/([\w-]+)\/([a-z\d,-]+)\/(\d+)\/([\da-f]+)$/
 const LONG_HEX = /^.{8}(.{8})(.{8})(.{8})$/

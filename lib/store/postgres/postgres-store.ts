@@ -8,13 +8,13 @@
 import { randomUUID } from 'node:crypto'
 import { Socket } from 'node:net'
 import { promisify } from 'node:util'
-import { reasonIn } from '../../model/errors.js'
-import { systemClock } from '../../platform/clock.js'
-import { onAbort, waitFor } from '../../platform/waits.js'
-import { checkName } from '../object-name.js'
-import { type PostgresPool, type PostgresResult, requireOptional } from '../optional-package.js'
-import type { Store, StoredObject } from '../store.js'
-import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.js'
+import { reasonIn } from '../../model/errors.ts'
+import { systemClock } from '../../platform/clock.ts'
+import { onAbort, waitFor } from '../../platform/waits.ts'
+import { checkName } from '../object-name.ts'
+import { type PostgresPool, type PostgresResult, requireOptional } from '../optional-package.ts'
+import type { Store, StoredObject } from '../store.ts'
+import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.ts'
 
 /** A call that hangs must leave room for its repeat, and for the record. At rest, one or two stay open. */
 const CONNECTIONS_MAX = 4

@@ -2,11 +2,11 @@
  * Deletes the parts that no backup needs. A delete that fails or hangs stops no upload.
  * Their ids are never used again, so a delete may go on beside later uploads.
  */
-import type { Clock } from '../../platform/clock.js'
-import { waitFor } from '../../platform/waits.js'
-import { type Parts, partName } from '../backup-index.js'
-import type { EncryptedStore } from '../encrypted-store.js'
-import type { PartReader } from '../part-reader.js'
+import type { Clock } from '../../platform/clock.ts'
+import { waitFor } from '../../platform/waits.ts'
+import { type Parts, partName } from '../backup-index.ts'
+import type { EncryptedStore } from '../encrypted-store.ts'
+import type { PartReader } from '../part-reader.ts'
 
 /** An upload waits this long for the deletes before it. */
 const WAIT_MS = 1000

@@ -1,8 +1,8 @@
 /** Finds the backup that a restore would need, so that a full store does not give it up. */
-import { hasCode } from '../../model/errors.js'
-import type { Clock } from '../../platform/clock.js'
-import { type Entry, type Index, newestFirst, type Upload, uploadsOf } from '../backup-index.js'
-import type { PartReader } from '../part-reader.js'
+import { hasCode } from '../../model/errors.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { type Entry, type Index, newestFirst, type Upload, uploadsOf } from '../backup-index.ts'
+import type { PartReader } from '../part-reader.ts'
 
 /** A full store refuses write after write. An upload is downloaded for only one of them in this time. */
 const VERIFIED_MS = 60_000

@@ -7,9 +7,9 @@
  * - Changes never take the room of the former backup. Only a new base can replace them, and that needs this room.
  *   Once a base has needed it, they get no further part until a base is committed. So deletes can make one fit.
  */
-import { reasonIn } from '../../model/errors.js'
-import type { Clock } from '../../platform/clock.js'
-import { pause } from '../../platform/waits.js'
+import { reasonIn } from '../../model/errors.ts'
+import type { Clock } from '../../platform/clock.ts'
+import { pause } from '../../platform/waits.ts'
 import {
   dueIn,
   type Entry,
@@ -20,12 +20,12 @@ import {
   type Upload,
   unlistedIn,
   uploadsOf,
-} from '../backup-index.js'
-import type { EncryptedStore } from '../encrypted-store.js'
-import type { PartReader } from '../part-reader.js'
-import type { Garbage } from './garbage.js'
-import { IntactBackups } from './intact-backups.js'
-import { isLackOfRoom, isOfLocalDisk } from './lack-of-room.js'
+} from '../backup-index.ts'
+import type { EncryptedStore } from '../encrypted-store.ts'
+import type { PartReader } from '../part-reader.ts'
+import type { Garbage } from './garbage.ts'
+import { IntactBackups } from './intact-backups.ts'
+import { isLackOfRoom, isOfLocalDisk } from './lack-of-room.ts'
 
 /**
  * What the refused write is for.

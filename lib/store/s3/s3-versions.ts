@@ -8,9 +8,9 @@
  * - Some servers name versions and keep none. They may take the delete of one for that of the object, so a test on an
  *   object of its own comes first.
  */
-import type { Clock } from '../../platform/clock.js'
-import { backOff, pause, waitFor, within } from '../../platform/waits.js'
-import { statusOf } from '../room/lack-of-room.js'
+import type { Clock } from '../../platform/clock.ts'
+import { backOff, pause, waitFor, within } from '../../platform/waits.ts'
+import { statusOf } from '../room/lack-of-room.ts'
 
 const DELETES_AT_ONCE = 8
 const DELETE_TIMEOUT_MS = 30_000

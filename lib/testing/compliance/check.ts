@@ -3,8 +3,8 @@
  * Each check is independent of the others, and settles within its `timeoutMs`.
  */
 
-import { systemClock } from '../../platform/clock.js'
-import { waitFor } from '../../platform/waits.js'
+import { systemClock } from '../../platform/clock.ts'
+import { waitFor } from '../../platform/waits.ts'
 
 /** One test of a suite. Run each of them once, one after another. */
 export interface Check {

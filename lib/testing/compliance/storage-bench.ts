@@ -1,10 +1,10 @@
 /** The harness of the storage checks: a medium from the fixture, which can be opened repeatedly. */
 import assert from 'node:assert/strict'
-import { ZERO, zxid } from '../../model/zxid.js'
-import type { LogRetention } from '../../storage/log-retention.js'
-import type { Recovered, SnapshotHeader, Storage } from '../../storage/storage.js'
-import type { Bench } from './check.js'
-import { changes, codeOf, proposals, sessionRecord, znode } from './storage-values.js'
+import { ZERO, zxid } from '../../model/zxid.ts'
+import type { LogRetention } from '../../storage/log-retention.ts'
+import type { Recovered, SnapshotHeader, Storage } from '../../storage/storage.ts'
+import type { Bench } from './check.ts'
+import { changes, codeOf, proposals, sessionRecord, znode } from './storage-values.ts'
 
 /** Holds the data of one peer, as a directory does. */
 export interface StorageMedium {

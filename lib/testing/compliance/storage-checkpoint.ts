@@ -1,10 +1,10 @@
 /** Checks that the tree of a storage is that of the last checkpoint. */
 import assert from 'node:assert/strict'
-import type { SessionId } from '../../model/ids.js'
-import { ZERO, zxid } from '../../model/zxid.js'
-import type { CheckGroup } from './check.js'
-import { refuses, type StorageBench } from './storage-bench.js'
-import { changes, contents, digestOf, history, plain, proposals, sessionRecord, znode } from './storage-values.js'
+import type { SessionId } from '../../model/ids.ts'
+import { ZERO, zxid } from '../../model/zxid.ts'
+import type { CheckGroup } from './check.ts'
+import { refuses, type StorageBench } from './storage-bench.ts'
+import { changes, contents, digestOf, history, plain, proposals, sessionRecord, znode } from './storage-values.ts'
 
 export const checkpoint: CheckGroup<StorageBench> = {
   async 'is the tree after reopening, and the log after it is the suffix'(bench) {

@@ -1,11 +1,11 @@
 /** Checks of a storage's log, of its retention (log-retention.ts), and of the epochs and the commit point. */
 import assert from 'node:assert/strict'
-import type { PeerId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import { ZERO, zxid } from '../../model/zxid.js'
-import type { CheckGroup } from './check.js'
-import { refuses, rejects, type StorageBench } from './storage-bench.js'
-import { changes, contents, history, plain, proposal, proposals, znode } from './storage-values.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import { ZERO, zxid } from '../../model/zxid.ts'
+import type { CheckGroup } from './check.ts'
+import { refuses, rejects, type StorageBench } from './storage-bench.ts'
+import { changes, contents, history, plain, proposal, proposals, znode } from './storage-values.ts'
 
 const BATCH_BYTES_MAX = 256 * 1024
 const BATCH_ENTRIES_MAX = 1000

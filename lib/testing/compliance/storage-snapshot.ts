@@ -1,10 +1,10 @@
 /** Checks of snapshots, which transfer the tree of one peer to another, and of `close`. */
 import assert from 'node:assert/strict'
-import { ZERO, zxid } from '../../model/zxid.js'
-import { chunksOf } from '../../storage/snapshot-chunks.js'
-import type { SnapshotHeader } from '../../storage/storage.js'
-import type { CheckGroup } from './check.js'
-import { refuses, rejects, type StorageBench } from './storage-bench.js'
+import { ZERO, zxid } from '../../model/zxid.ts'
+import { chunksOf } from '../../storage/snapshot-chunks.ts'
+import type { SnapshotHeader } from '../../storage/storage.ts'
+import type { CheckGroup } from './check.ts'
+import { refuses, rejects, type StorageBench } from './storage-bench.ts'
 import {
   changes,
   codeOf,
@@ -15,7 +15,7 @@ import {
   proposals,
   sessionRecord,
   znode,
-} from './storage-values.js'
+} from './storage-values.ts'
 
 const CHUNK_BYTES_MAX = 256 * 1024
 

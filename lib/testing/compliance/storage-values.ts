@@ -1,15 +1,15 @@
 /** Test data for the storage checks: short proposals, znodes and sessions, each derived from a number. */
 
-import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import type { Digest } from '../../model/tree/digest.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
-import type { SessionRecord } from '../../model/tree/session-record.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { ZERO, type Zxid, zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import type { Digest } from '../../model/tree/digest.ts'
+import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.ts'
+import type { SessionRecord } from '../../model/tree/session-record.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { ZERO, type Zxid, zxid } from '../../model/zxid.ts'
+import type { Storage } from '../../storage/storage.ts'
 
 const SESSION = '0100000000000001' as SessionId
 

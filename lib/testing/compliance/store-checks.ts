@@ -1,11 +1,11 @@
 /** The checks of a store: what members rely on when they break a tie, and when they keep backups. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { systemClock } from '../../platform/clock.js'
-import { checkConditionalWrites } from '../../store/conditional-writes.js'
-import type { Store } from '../../store/store.js'
-import type { Bench, CheckGroup } from './check.js'
-import { until } from './until.js'
+import { systemClock } from '../../platform/clock.ts'
+import { checkConditionalWrites } from '../../store/conditional-writes.ts'
+import type { Store } from '../../store/store.ts'
+import type { Bench, CheckGroup } from './check.ts'
+import { until } from './until.ts'
 
 /** The objects that several stores share, such as one table or one prefix of a bucket. */
 export interface StoreMedium {

@@ -1,15 +1,15 @@
 /** Groups the checks into the suites. */
-import { type Check, checksOf } from './check.js'
-import { StorageBench, type StorageFixture } from './storage-bench.js'
-import { checkpoint } from './storage-checkpoint.js'
-import { beginning, commitPoint, epochs, log, retention } from './storage-log.js'
-import { closed, snapshot } from './storage-snapshot.js'
-import { deleting, processes, reading, StoreBench, type StoreFixture, writing } from './store-checks.js'
-import { TransportBench, type TransportFixture } from './transport-bench.js'
-import { dialling, listening, understanding } from './transport-dialling.js'
-import { closing, ends } from './transport-ends.js'
-import { backPressure, frames } from './transport-frames.js'
-import { rawBytes } from './transport-raw-bytes.js'
+import { type Check, checksOf } from './check.ts'
+import { StorageBench, type StorageFixture } from './storage-bench.ts'
+import { checkpoint } from './storage-checkpoint.ts'
+import { beginning, commitPoint, epochs, log, retention } from './storage-log.ts'
+import { closed, snapshot } from './storage-snapshot.ts'
+import { deleting, processes, reading, StoreBench, type StoreFixture, writing } from './store-checks.ts'
+import { TransportBench, type TransportFixture } from './transport-bench.ts'
+import { dialling, listening, understanding } from './transport-dialling.ts'
+import { closing, ends } from './transport-ends.ts'
+import { backPressure, frames } from './transport-frames.ts'
+import { rawBytes } from './transport-raw-bytes.ts'
 
 /**
  * The checks that every storage must pass: the state after reopening, log truncation, checkpoints during other work,

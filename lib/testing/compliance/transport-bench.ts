@@ -1,10 +1,10 @@
 /** The harness of the transport checks: transports from the fixture, connected pairs, and bytes to send. */
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
-import { type ErrorCode, hasCode } from '../../model/errors.js'
-import type { Connection, Transport } from '../../platform/transport/transport.js'
-import type { Bench } from './check.js'
-import { until } from './until.js'
+import { type ErrorCode, hasCode } from '../../model/errors.ts'
+import type { Connection, Transport } from '../../platform/transport/transport.ts'
+import type { Bench } from './check.ts'
+import { until } from './until.ts'
 
 /** How the suite gets the transports that it checks. */
 export interface TransportFixture {

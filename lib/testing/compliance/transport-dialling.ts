@@ -1,8 +1,8 @@
 /** Checks of dialling and listening. */
 import assert from 'node:assert/strict'
-import type { CheckGroup } from './check.js'
-import { rejects, type TransportBench } from './transport-bench.js'
-import { until } from './until.js'
+import type { CheckGroup } from './check.ts'
+import { rejects, type TransportBench } from './transport-bench.ts'
+import { until } from './until.ts'
 
 const ACCEPT_NONE = () => undefined
 const OTHER_ADDRESSES = ['', 'carrier-pigeon://here', 'tcp://', 'tcp://127.0.0.1:notaport', 'ipc://', 'memory://']

@@ -1,9 +1,9 @@
 /** Checks of the end of a connection, and of a transport. */
 import assert from 'node:assert/strict'
-import { frameHeader } from '../../platform/transport/frame.js'
-import type { CheckGroup } from './check.js'
-import { expectCode, patterned, type TransportBench } from './transport-bench.js'
-import { turns, until } from './until.js'
+import { frameHeader } from '../../platform/transport/frame.ts'
+import type { CheckGroup } from './check.ts'
+import { expectCode, patterned, type TransportBench } from './transport-bench.ts'
+import { turns, until } from './until.ts'
 
 export const ends: CheckGroup<TransportBench> = {
   async 'by close lets earlier frames leave, and is told to both sides once'(bench) {

@@ -1,10 +1,10 @@
 /** Checks of frames and of back-pressure. */
 import assert from 'node:assert/strict'
-import { frameHeader } from '../../platform/transport/frame.js'
-import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.js'
-import type { CheckGroup } from './check.js'
-import { expectCode, patterned, sameBytes, type TransportBench } from './transport-bench.js'
-import { turns } from './until.js'
+import { frameHeader } from '../../platform/transport/frame.ts'
+import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.ts'
+import type { CheckGroup } from './check.ts'
+import { expectCode, patterned, sameBytes, type TransportBench } from './transport-bench.ts'
+import { turns } from './until.ts'
 
 const SIZES = [0, 1, 3, 4, 5, 100, 4095, 4096, 4097, 16_384, 65_535, 65_536, 65_537, 1_000_000, FRAME_BYTES_MAX]
 

@@ -1,11 +1,11 @@
 /** Checks how a transport over byte streams handles bytes that no peer would send (E8). */
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
-import { frameHeader } from '../../platform/transport/frame.js'
-import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, type Transport } from '../../platform/transport/transport.js'
-import type { CheckGroup } from './check.js'
-import { type Accepted, expectCode, type TransportBench } from './transport-bench.js'
-import { turns, until } from './until.js'
+import { frameHeader } from '../../platform/transport/frame.ts'
+import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, type Transport } from '../../platform/transport/transport.ts'
+import type { CheckGroup } from './check.ts'
+import { type Accepted, expectCode, type TransportBench } from './transport-bench.ts'
+import { turns, until } from './until.ts'
 
 export const rawBytes: CheckGroup<TransportBench> = {
   async 'make the same frames wherever they are split'(bench) {

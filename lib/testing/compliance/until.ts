@@ -1,6 +1,6 @@
 /** Waits for real transports, storages and processes. */
-import { systemClock } from '../../platform/clock.js'
-import { setImmediate } from '../../platform/timers.js'
+import { systemClock } from '../../platform/clock.ts'
+import { setImmediate } from '../../platform/timers.ts'
 
 const clock = systemClock()
 /** For this long a condition is checked in every turn of the event loop, then every PAUSE_MS. */

@@ -5,9 +5,9 @@
  * - When a wait is over, the test continues before the next event.
  * - Real time always passes. Conditions are checked every 5 ms.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { setImmediate } from '../../platform/timers.js'
-import type { Timeline, VirtualTime } from './timeline.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { setImmediate } from '../../platform/timers.ts'
+import type { Timeline, VirtualTime } from './timeline.ts'
 
 export interface Driver {
   readonly timeline: Timeline

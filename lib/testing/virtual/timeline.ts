@@ -5,10 +5,10 @@
  * - All microtasks and ticks of one event run before the next event. So runs are deterministic (R4).
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import { systemClock } from '../../platform/clock.js'
-import { clearImmediate, setImmediate } from '../../platform/timers.js'
-import { EventQueue } from '../event-queue.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { systemClock } from '../../platform/clock.ts'
+import { clearImmediate, setImmediate } from '../../platform/timers.ts'
+import { EventQueue } from '../event-queue.ts'
 
 export interface Timeline {
   /** Milliseconds since the simulation began. */

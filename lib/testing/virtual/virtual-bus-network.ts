@@ -1,9 +1,9 @@
 /** The network of the buses in an ensemble for tests. Their connections suffer the faults of their machines. */
-import type { PeerId } from '../../model/ids.js'
-import type { BusEndpoint, BusInstance, BusNetwork } from '../../platform/transport/bus-network.js'
-import type { VirtualNetwork } from './virtual-network.js'
-import type { VirtualProcess } from './virtual-process.js'
-import { addressOf, type Listener, VirtualTransport } from './virtual-transport.js'
+import type { PeerId } from '../../model/ids.ts'
+import type { BusEndpoint, BusInstance, BusNetwork } from '../../platform/transport/bus-network.ts'
+import type { VirtualNetwork } from './virtual-network.ts'
+import type { VirtualProcess } from './virtual-process.ts'
+import { addressOf, type Listener, VirtualTransport } from './virtual-transport.ts'
 
 /** The instances that listen, by id. */
 type Listeners = Map<string, { readonly listener: Listener; readonly key: () => Uint8Array }>

@@ -5,18 +5,18 @@
  * Tests of the core alone use test/simulation/world/disk/simulated-disk.ts.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import { storedVoterSets } from '../../model/messages/log-summary.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import { defined } from '../../platform/option-checks.js'
-import type { LogRetention } from '../../storage/log-retention.js'
-import { MemoryStorage } from '../../storage/memory/memory-storage.js'
-import type { DataLocation, NoteName, Recovered, Storage, StorageIdentity } from '../../storage/storage.js'
-import type { HistoryKept } from '../../storage/znode-history.js'
-import type { VirtualProcess } from './virtual-process.js'
-import { type OperationOptions, VirtualStorage } from './virtual-storage.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import { storedVoterSets } from '../../model/messages/log-summary.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import { defined } from '../../platform/option-checks.ts'
+import type { LogRetention } from '../../storage/log-retention.ts'
+import { MemoryStorage } from '../../storage/memory/memory-storage.ts'
+import type { DataLocation, NoteName, Recovered, Storage, StorageIdentity } from '../../storage/storage.ts'
+import type { HistoryKept } from '../../storage/znode-history.ts'
+import type { VirtualProcess } from './virtual-process.ts'
+import { type OperationOptions, VirtualStorage } from './virtual-storage.ts'
 
 export interface DiskOptions extends LogRetention, OperationOptions {
   readonly ensemble: string

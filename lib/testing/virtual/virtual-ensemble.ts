@@ -6,21 +6,21 @@
  * - The trace hash covers the bytes that arrive, the disk operations and the faults.
  * - Each purpose has a random stream of its own.
  */
-import type { ProtocolOptions } from '../../core/protocol-options.js'
-import type { PeerOptions } from '../../host/options/peer-options.js'
-import type { PeerId } from '../../model/ids.js'
-import { invariant } from '../../model/invariant.js'
-import type { Logger } from '../../platform/logger.js'
-import { defined } from '../../platform/option-checks.js'
-import type { LogRetention } from '../../storage/log-retention.js'
-import { SeededRandom } from '../seeded-random.js'
-import { TraceHash } from '../trace-hash.js'
-import type { Timeline } from './timeline.js'
-import { VirtualDisk } from './virtual-disk.js'
-import { VirtualNetwork } from './virtual-network.js'
-import { type PeerObserver, VirtualPeer } from './virtual-peer.js'
-import type { Pace } from './virtual-process.js'
-import { addressOf } from './virtual-transport.js'
+import type { ProtocolOptions } from '../../core/protocol-options.ts'
+import type { PeerOptions } from '../../host/options/peer-options.ts'
+import type { PeerId } from '../../model/ids.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { defined } from '../../platform/option-checks.ts'
+import type { LogRetention } from '../../storage/log-retention.ts'
+import { SeededRandom } from '../seeded-random.ts'
+import { TraceHash } from '../trace-hash.ts'
+import type { Timeline } from './timeline.ts'
+import { VirtualDisk } from './virtual-disk.ts'
+import { VirtualNetwork } from './virtual-network.ts'
+import { type PeerObserver, VirtualPeer } from './virtual-peer.ts'
+import type { Pace } from './virtual-process.ts'
+import { addressOf } from './virtual-transport.ts'
 
 export interface VirtualEnsembleOptions {
   readonly timeline: Timeline

@@ -9,15 +9,15 @@
  * Tests of the core alone use test/simulation/world/simulated-network.ts.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Transport } from '../../platform/transport/transport.js'
-import { noListener } from '../../platform/transport/transport-errors.js'
-import type { SeededRandom } from '../seeded-random.js'
-import type { Timeline } from './timeline.js'
-import type { VirtualProcess } from './virtual-process.js'
-import { addressOf, type Listener, VirtualTransport } from './virtual-transport.js'
-import { cutFrame, flippedFrame, KEEPALIVE_MS, Wire, type WireNetwork } from './wire.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Transport } from '../../platform/transport/transport.ts'
+import { noListener } from '../../platform/transport/transport-errors.ts'
+import type { SeededRandom } from '../seeded-random.ts'
+import type { Timeline } from './timeline.ts'
+import type { VirtualProcess } from './virtual-process.ts'
+import { addressOf, type Listener, VirtualTransport } from './virtual-transport.ts'
+import { cutFrame, flippedFrame, KEEPALIVE_MS, Wire, type WireNetwork } from './wire.ts'
 
 export interface NetworkOptions {
   readonly timeline: Timeline

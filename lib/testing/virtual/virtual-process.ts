@@ -7,10 +7,10 @@
  * - After its end no event reaches it, and its timers are cancelled.
  * - Its other threads pause, sleep and end with it. Each of them can also pause alone.
  */
-import type { Clock } from '../../platform/clock.js'
-import { type Stall, SuspendAwareClock } from '../../platform/suspend-aware-clock.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import type { Timeline } from './timeline.js'
+import type { Clock } from '../../platform/clock.ts'
+import { type Stall, SuspendAwareClock } from '../../platform/suspend-aware-clock.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import type { Timeline } from './timeline.ts'
 
 /** How the clocks of a process run. */
 export interface Pace {

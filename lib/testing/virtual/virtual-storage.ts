@@ -6,12 +6,12 @@
  * - After an error the content is unknown. The disk refuses writes until it is opened again (D2, D4).
  * - A paused process gets no results. A dead one changes nothing.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { MemoryStorage } from '../../storage/memory/memory-storage.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { Epochs } from '../../model/messages/log-summary.ts'
+import type { Proposal } from '../../model/messages/txn.ts'
+import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { MemoryStorage } from '../../storage/memory/memory-storage.ts'
 import type {
   NoteName,
   Recovered,
@@ -19,11 +19,11 @@ import type {
   SnapshotInstaller,
   SnapshotReader,
   Storage,
-} from '../../storage/storage.js'
-import type { ZnodeHistory } from '../../storage/znode-history.js'
-import type { SeededRandom } from '../seeded-random.js'
-import type { Timeline } from './timeline.js'
-import type { VirtualProcess } from './virtual-process.js'
+} from '../../storage/storage.ts'
+import type { ZnodeHistory } from '../../storage/znode-history.ts'
+import type { SeededRandom } from '../seeded-random.ts'
+import type { Timeline } from './timeline.ts'
+import type { VirtualProcess } from './virtual-process.ts'
 
 export interface OperationOptions {
   readonly timeline: Timeline

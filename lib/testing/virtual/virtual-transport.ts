@@ -1,9 +1,9 @@
 /** The Transport of one process, over the simulated network (virtual-network.ts). */
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Connection, Transport } from '../../platform/transport/transport.js'
-import type { VirtualProcess } from './virtual-process.js'
-import type { Wire } from './wire.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { PeerId } from '../../model/ids.ts'
+import type { Connection, Transport } from '../../platform/transport/transport.ts'
+import type { VirtualProcess } from './virtual-process.ts'
+import type { Wire } from './wire.ts'
 
 export interface Listener {
   readonly process: VirtualProcess

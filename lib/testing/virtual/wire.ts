@@ -6,9 +6,9 @@
  * - Handlers run in events of their own, never from within a call on the connection. `closed` comes once, and last.
  * - A receiver that pauses fills the sender's buffer. The transport compliance suite checks all this.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { invariant } from '../../model/invariant.js'
-import { FRAME_HEADER_BYTES, FrameDecoder, writeFrameHeader } from '../../platform/transport/frame.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { invariant } from '../../model/invariant.ts'
+import { FRAME_HEADER_BYTES, FrameDecoder, writeFrameHeader } from '../../platform/transport/frame.ts'
 import {
   type Connection,
   type ConnectionHandlers,
@@ -17,9 +17,9 @@ import {
   FRAME_GAIN_BYTES_MIN,
   FRAME_MS,
   SEND_BYTES_MAX,
-} from '../../platform/transport/transport.js'
-import type { SeededRandom } from '../seeded-random.js'
-import type { VirtualProcess } from './virtual-process.js'
+} from '../../platform/transport/transport.ts'
+import type { SeededRandom } from '../seeded-random.ts'
+import type { VirtualProcess } from './virtual-process.ts'
 
 const HIGH_WATER_BYTES = 1024 * 1024
 

@@ -2,14 +2,14 @@
  * The frequent messages between the threads, as a flat list of numbers and strings. A structured clone of an object
  * writes the name of each field, and looks it up again. Both threads run one release, so this layout may change freely.
  */
-import { type ClientRequest, isZnodeWrite, traceOf } from '../../model/messages/request.js'
-import { DONE, type Response } from '../../model/messages/response.js'
-import type { TraceContext } from '../../model/messages/trace-context.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { AS_CONTAINER, createModeFlag, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
-import type { Stat } from '../../model/tree/znode.js'
-import type { ToApplication, ToPeer } from '../messages.js'
-import { FlatUnion, type ValueReader, type ValueWriter } from './values.js'
+import { type ClientRequest, isZnodeWrite, traceOf } from '../../model/messages/request.ts'
+import { DONE, type Response } from '../../model/messages/response.ts'
+import type { TraceContext } from '../../model/messages/trace-context.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { AS_CONTAINER, createModeFlag, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.ts'
+import type { Stat } from '../../model/tree/znode.ts'
+import type { ToApplication, ToPeer } from '../messages.ts'
+import { FlatUnion, type ValueReader, type ValueWriter } from './values.ts'
 
 const lookUp = <Kind extends string>(kind: Kind) => ({
   write: (to: ValueWriter, { path, watch }: { path: string; watch: boolean }) => to.put(path).put(watch),

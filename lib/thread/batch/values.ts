@@ -1,7 +1,7 @@
 /** The values of one batch between the threads, and the fields that requests and replies share. */
-import { type Acl, isOpenAcl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { bytesOfData, keepData } from '../../model/tree/znode-data.js'
-import type { Zxid } from '../../model/zxid.js'
+import { type Acl, isOpenAcl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import { bytesOfData, keepData } from '../../model/tree/znode-data.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 /** A writer keeps room for so many values between two batches. */
 const KEPT_MAX = 4096

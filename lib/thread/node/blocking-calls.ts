@@ -5,11 +5,11 @@
  * - At most one call is in flight. After a timeout, calls fail at once until the late reply has arrived.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import { ZooKeeperError } from '../../model/errors.js'
-import { pack, unpack } from '../packed.js'
-import type { Answers, Ask } from '../synchronous-reads.js'
-import { silence } from '../thread-reports.js'
-import { paced } from './paced-port.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { pack, unpack } from '../packed.ts'
+import type { Answers, Ask } from '../synchronous-reads.ts'
+import { silence } from '../thread-reports.ts'
+import { paced } from './paced-port.ts'
 
 export interface CallChannel {
   readonly port: MessagePort

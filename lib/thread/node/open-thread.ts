@@ -1,22 +1,22 @@
 /** `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended. */
-import { listensAt } from '../../../transports/blueprint.js'
-import { guardAudit } from '../../host/clients/audit.js'
-import { ApplicationHeap } from '../../host/monitors/application-heap.js'
-import { type PeerOptions, resolvePeerOptions } from '../../host/options/peer-options.js'
-import { OpenedPeer } from '../../host/peer.js'
-import type { ThreadOfStart } from '../../host/running-peer.js'
-import type { HealthCause } from '../../model/health-causes.js'
-import { guardLogger } from '../../platform/logger.js'
-import { SystemMemoryGauge } from '../../platform/memory-gauge.js'
-import { systemPoolSampler } from '../../platform/pool-sampler.js'
-import { takeTransport } from '../../platform/transport/transport.js'
-import { lockForApplication } from '../../storage/level/directory/application-lock.js'
-import { serveJoin } from '../relayed-join.js'
-import { serveLock } from '../relayed-lock.js'
-import { receiveOutput } from '../relayed-output.js'
-import { crossingOptions } from '../thread-options.js'
-import { ThreadedPeer } from '../threaded-peer.js'
-import { startWorker } from './peer-worker.js'
+import { listensAt } from '../../../transports/blueprint.ts'
+import { guardAudit } from '../../host/clients/audit.ts'
+import { ApplicationHeap } from '../../host/monitors/application-heap.ts'
+import { type PeerOptions, resolvePeerOptions } from '../../host/options/peer-options.ts'
+import { OpenedPeer } from '../../host/peer.ts'
+import type { ThreadOfStart } from '../../host/running-peer.ts'
+import type { HealthCause } from '../../model/health-causes.ts'
+import { guardLogger } from '../../platform/logger.ts'
+import { SystemMemoryGauge } from '../../platform/memory-gauge.ts'
+import { systemPoolSampler } from '../../platform/pool-sampler.ts'
+import { takeTransport } from '../../platform/transport/transport.ts'
+import { lockForApplication } from '../../storage/level/directory/application-lock.ts'
+import { serveJoin } from '../relayed-join.ts'
+import { serveLock } from '../relayed-lock.ts'
+import { receiveOutput } from '../relayed-output.ts'
+import { crossingOptions } from '../thread-options.ts'
+import { ThreadedPeer } from '../threaded-peer.ts'
+import { startWorker } from './peer-worker.ts'
 
 /**
  * @param opener the application's call site of `Peer.open`.
@@ -36,7 +36,7 @@ export async function openPeerInThread(
   const logger = guardLogger(resolved.logger, id === undefined ? {} : { peer: id }, error => {
     failure = error
   })
-  const storeLock = resolved.store && (await import('../../store/file/store-locks.js')).locksOf(resolved.store.store)
+  const storeLock = resolved.store && (await import('../../store/file/store-locks.ts')).locksOf(resolved.store.store)
   const release = async () =>
     storeLock?.close().catch(error => logger.warn('the end of this process was not written to its lock', { error }))
   const thread = startWorker(crossing, opener, logger)

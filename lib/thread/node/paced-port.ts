@@ -3,8 +3,8 @@
  * arrive meanwhile. Two threads that keep replying to each other would starve their timers, and so the heartbeat.
  */
 
-import { setImmediate } from '../../platform/timers.js'
-import type { ThreadPort } from '../mailbox.js'
+import { setImmediate } from '../../platform/timers.ts'
+import type { ThreadPort } from '../mailbox.ts'
 
 export function paced(port: ThreadPort): ThreadPort {
   return {

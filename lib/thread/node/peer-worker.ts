@@ -3,17 +3,17 @@
  * crash: an uncaught error, out of memory, or a `terminate()` from elsewhere.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
-import type { Logger } from '../../platform/logger.js'
-import { setImmediate } from '../../platform/timers.js'
-import { ApplicationMailbox } from '../mailbox.js'
-import { unpack } from '../packed.js'
-import type { CrossingOptions } from '../thread-options.js'
-import type { PeerThread, ThreadEnd } from '../threaded-peer.js'
-import { askOver, closeCalls } from './blocking-calls.js'
-import { paced } from './paced-port.js'
-import { endAtExit } from './process-exit.js'
-import { takeWorker } from './spawn-worker.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { setImmediate } from '../../platform/timers.ts'
+import { ApplicationMailbox } from '../mailbox.ts'
+import { unpack } from '../packed.ts'
+import type { CrossingOptions } from '../thread-options.ts'
+import type { PeerThread, ThreadEnd } from '../threaded-peer.ts'
+import { askOver, closeCalls } from './blocking-calls.ts'
+import { paced } from './paced-port.ts'
+import { endAtExit } from './process-exit.ts'
+import { takeWorker } from './spawn-worker.ts'
 
 export function startWorker(options: CrossingOptions, opener: string, logger: Logger): PeerThread {
   const { worker, messages, calls, exited, portsClosed } = takeWorker(options.byDefault)

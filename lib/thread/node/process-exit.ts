@@ -5,13 +5,13 @@
  *   iterator whose creation is interrupted, and then aborts the process.
  */
 import { EventEmitter } from 'node:events'
-import { hasCode } from '../../model/errors.js'
-import { EXIT_UPLOAD_MS } from '../../model/timing.js'
-import { systemClock } from '../../platform/clock.js'
-import type { Logger } from '../../platform/logger.js'
-import type { Ask } from '../synchronous-reads.js'
-import { mayHaveOtherThreads } from './other-threads.js'
-import { hasNativeExit, onSkippedExit } from './skipped-exit.js'
+import { hasCode } from '../../model/errors.ts'
+import { EXIT_UPLOAD_MS } from '../../model/timing.ts'
+import { systemClock } from '../../platform/clock.ts'
+import type { Logger } from '../../platform/logger.ts'
+import type { Ask } from '../synchronous-reads.ts'
+import { mayHaveOtherThreads } from './other-threads.ts'
+import { hasNativeExit, onSkippedExit } from './skipped-exit.ts'
 
 const threads = new Map<Ask, Logger>()
 /** The listeners that run before `endAll`, with the wrappers of `once`. */

@@ -6,12 +6,12 @@ import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { MessageChannel, type MessagePort, type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
-import { ZooKeeperError } from '../../model/errors.js'
-import { oldSpaceMiB } from '../../model/heap-flags.js'
-import { RELEASE } from '../../model/release.js'
-import { requireInstalled, resolveInstalled, runsFromSource } from '../../platform/installed-package.js'
-import type { CallChannel } from './blocking-calls.js'
-import { notePeerThread } from './other-threads.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { oldSpaceMiB } from '../../model/heap-flags.ts'
+import { RELEASE } from '../../model/release.ts'
+import { requireInstalled, resolveInstalled, runsFromSource } from '../../platform/installed-package.ts'
+import type { CallChannel } from './blocking-calls.ts'
+import { notePeerThread } from './other-threads.ts'
 
 /** One thread's ends of the channels. They are the `workerData` of worker-main.ts. */
 export interface WorkerPorts {

@@ -5,8 +5,8 @@
  * - A counter has advanced before the peer's thread sends any message that reflects the change.
  */
 
-import type { PeerHost } from '../../host/peer-host.js'
-import { sameZxid } from '../../model/zxid.js'
+import type { PeerHost } from '../../host/peer-host.ts'
+import { sameZxid } from '../../model/zxid.ts'
 
 const PATH_SLOTS = 2 ** 16
 /** Advances with the applied zxid. */

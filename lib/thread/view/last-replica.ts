@@ -3,8 +3,8 @@
  * can be read after closing, as in the main thread.
  */
 
-import type { ReplicaView, ViewedZnode } from '../../host/clients/replica-view.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import type { ReplicaView, ViewedZnode } from '../../host/clients/replica-view.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
 
 /** The copy delays closing, so a larger tree is left out. */
 const ZNODES_MAX = 10_000

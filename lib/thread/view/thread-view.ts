@@ -4,12 +4,12 @@
  * - The counter of a path is read before the call. So a change during the call makes the entry invalid.
  * - A call returns between two batches, when their changes are counted. So the view never shows a part of a txn.
  */
-import type { Stat } from '../../client/values/stat.js'
-import { type ReplicaView, type ViewedZnode, withChildrenOf } from '../../host/clients/replica-view.js'
-import { hasCode } from '../../model/errors.js'
-import { withJsonForm } from '../../model/json-form.js'
-import type { Ask } from '../synchronous-reads.js'
-import { slotOf, ZXID_SLOT } from './change-counters.js'
+import type { Stat } from '../../client/values/stat.ts'
+import { type ReplicaView, type ViewedZnode, withChildrenOf } from '../../host/clients/replica-view.ts'
+import { hasCode } from '../../model/errors.ts'
+import { withJsonForm } from '../../model/json-form.ts'
+import type { Ask } from '../synchronous-reads.ts'
+import { slotOf, ZXID_SLOT } from './change-counters.ts'
 
 /** The cache is cleared when it is full. */
 const CACHE_BYTES_MAX = 32 * 1024 * 1024

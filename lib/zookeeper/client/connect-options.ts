@@ -1,14 +1,14 @@
 /** The options of `connect`. One BAD_OPTIONS lists all validation errors, and none of them shows a secret. */
 
-import { Chroot } from '../../client/values/chroot.js'
-import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
-import { isBytes } from '../../model/is-bytes.js'
-import type { AuthRequest } from '../../model/messages/request.js'
-import { isText } from '../../model/messages/request-check.js'
-import { TIMER_MS_MAX } from '../../model/timing.js'
-import type { TlsSource } from '../../platform/auth/client-tls.js'
-import type { SaslCredentials } from '../../platform/auth/digest-md5.js'
-import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
+import { Chroot } from '../../client/values/chroot.ts'
+import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.ts'
+import { isBytes } from '../../model/is-bytes.ts'
+import type { AuthRequest } from '../../model/messages/request.ts'
+import { isText } from '../../model/messages/request-check.ts'
+import { TIMER_MS_MAX } from '../../model/timing.ts'
+import type { TlsSource } from '../../platform/auth/client-tls.ts'
+import type { SaslCredentials } from '../../platform/auth/digest-md5.ts'
+import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.ts'
 import {
   anyValue,
   type Checks,
@@ -17,10 +17,10 @@ import {
   optionErrors,
   trueOrFalse,
   wholeNumber,
-} from '../../platform/option-checks.js'
-import { secretTextOf } from '../../platform/text-file.js'
-import type { Store } from '../../store/store.js'
-import { isStoreUrl, parseConnectString, type Server } from './connect-string.js'
+} from '../../platform/option-checks.ts'
+import { secretTextOf } from '../../platform/text-file.ts'
+import type { Store } from '../../store/store.ts'
+import { isStoreUrl, parseConnectString, type Server } from './connect-string.ts'
 
 /**
  * Keys, certificates and passphrases are text, bytes or `{ file }`. A changed file is read again before the next

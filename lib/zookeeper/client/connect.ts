@@ -1,7 +1,7 @@
 /** The public `connect`. Its first call loads the implementation: sockets, RxJS and the client. */
-import type { Client } from '../../client/client.js'
-import type { Store } from '../../store/store.js'
-import type { ConnectOptions } from './connect-options.js'
+import type { Client } from '../../client/client.ts'
+import type { Store } from '../../store/store.ts'
+import type { ConnectOptions } from './connect-options.ts'
 
 /**
  * Opens a client over ZooKeeper's protocol, to vivarium or to Apache ZooKeeper.
@@ -30,6 +30,6 @@ export async function connect<T = Uint8Array>(
   servers: string | Store,
   options: ConnectOptions<T> = {},
 ): Promise<Client<T>> {
-  const { openForApplication } = await import('./open-connection.js')
+  const { openForApplication } = await import('./open-connection.ts')
   return openForApplication(servers, options)
 }

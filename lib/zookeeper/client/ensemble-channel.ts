@@ -1,13 +1,13 @@
 /** Opens a client over ZooKeeper's protocol, whichever way it finds and reaches its servers. */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
-import { type Client, openResolved } from '../../client/client.js'
-import { isFinal } from '../../client/session/session-end.js'
-import type { ResolvedOptions } from '../../client/values/client-options.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { readableByJava } from '../../model/tree/znode-data.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { ClientState } from './server-search.js'
-import { WireAttachment } from './wire-attachment.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.ts'
+import { type Client, openResolved } from '../../client/client.ts'
+import { isFinal } from '../../client/session/session-end.ts'
+import type { ResolvedOptions } from '../../client/values/client-options.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { readableByJava } from '../../model/tree/znode-data.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { ClientState } from './server-search.ts'
+import { WireAttachment } from './wire-attachment.ts'
 
 /** The client has no chroot yet. */
 export function openEnsembleClient<T>(state: ClientState, client: ResolvedOptions<T>): Promise<Client<T>> {

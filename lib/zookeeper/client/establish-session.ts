@@ -5,14 +5,14 @@
  * - Read-only mode is requested only after a round in which no server with a leader answered.
  * - A read-only server and an ensemble do not share sessions. A session without ephemerals is replaced by a new one.
  */
-import type { AttachOptions } from '../../client/channel/channel.js'
-import { PASSWORD_BYTES } from '../jute/records.js'
-import { Level, type ServerCapabilities } from './dialects/server-capabilities.js'
-import { ConnectError } from './handshake.js'
-import type { Attempt, ClientState } from './server-search.js'
-import type { Grant } from './session-lease.js'
-import type { WireConnection } from './wire-connection.js'
-import type { Endpoint } from './wire-dependencies.js'
+import type { AttachOptions } from '../../client/channel/channel.ts'
+import { PASSWORD_BYTES } from '../jute/records.ts'
+import { Level, type ServerCapabilities } from './dialects/server-capabilities.ts'
+import { ConnectError } from './handshake.ts'
+import type { Attempt, ClientState } from './server-search.ts'
+import type { Grant } from './session-lease.ts'
+import type { WireConnection } from './wire-connection.ts'
+import type { Endpoint } from './wire-dependencies.ts'
 
 export interface OpenedSession {
   readonly endpoint: Endpoint

@@ -3,21 +3,21 @@
  * Each step rejects with a `ConnectError` if the connection ends.
  */
 
-import type { AttachOptions } from '../../client/channel/channel.js'
-import { encodeAuthor } from '../../model/author.js'
-import type { ErrorCode } from '../../model/errors.js'
-import type { ClientRequest } from '../../model/messages/request.js'
-import { ZERO } from '../../model/zxid.js'
-import { DigestMd5Client, NO_DIGEST_MD5, type SaslCredentials } from '../../platform/auth/digest-md5.js'
-import { keepOpenMark, vivariumMark } from '../jute/extensions.js'
-import { OpCode } from '../jute/op-codes.js'
-import * as records from '../jute/records.js'
-import type { WireCall } from './calls/wire-call.js'
-import type { WireOptions } from './connect-options.js'
-import { withQuorumSync } from './dialects/dialect.js'
-import { Level, type ServerCapabilities } from './dialects/server-capabilities.js'
-import { type Answer, type Answered, WireConnection } from './wire-connection.js'
-import type { Endpoint, WireDependencies } from './wire-dependencies.js'
+import type { AttachOptions } from '../../client/channel/channel.ts'
+import { encodeAuthor } from '../../model/author.ts'
+import type { ErrorCode } from '../../model/errors.ts'
+import type { ClientRequest } from '../../model/messages/request.ts'
+import { ZERO } from '../../model/zxid.ts'
+import { DigestMd5Client, NO_DIGEST_MD5, type SaslCredentials } from '../../platform/auth/digest-md5.ts'
+import { keepOpenMark, vivariumMark } from '../jute/extensions.ts'
+import { OpCode } from '../jute/op-codes.ts'
+import * as records from '../jute/records.ts'
+import type { WireCall } from './calls/wire-call.ts'
+import type { WireOptions } from './connect-options.ts'
+import { withQuorumSync } from './dialects/dialect.ts'
+import { Level, type ServerCapabilities } from './dialects/server-capabilities.ts'
+import { type Answer, type Answered, WireConnection } from './wire-connection.ts'
+import type { Endpoint, WireDependencies } from './wire-dependencies.ts'
 
 /** Why a connection attempt failed. */
 export class ConnectError extends Error {

@@ -5,13 +5,13 @@
  * leader expires the session. It cannot answer a `sync`, so the client moves to another server in time.
  */
 
-import type { SyncRequest } from '../../model/messages/request.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { sendDirect, withQuorumSync } from './dialects/dialect.js'
-import { Level } from './dialects/server-capabilities.js'
-import type { OpenedSession } from './establish-session.js'
-import type { SessionLease } from './session-lease.js'
-import type { Answered } from './wire-connection.js'
+import type { SyncRequest } from '../../model/messages/request.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { sendDirect, withQuorumSync } from './dialects/dialect.ts'
+import { Level } from './dialects/server-capabilities.ts'
+import type { OpenedSession } from './establish-session.ts'
+import type { SessionLease } from './session-lease.ts'
+import type { Answered } from './wire-connection.ts'
 
 const SYNC: SyncRequest = { kind: 'sync', path: '/' }
 /** After the event loop was blocked, timers run before sockets are read. This delay lets a pending response arrive. */

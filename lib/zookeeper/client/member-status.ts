@@ -3,14 +3,14 @@
  * default. It needs no session, so it works without a quorum.
  */
 import { isIP } from 'node:net'
-import type { Client } from '../../client/client.js'
-import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
-import type { Crash } from '../../model/messages/inspection.js'
-import { waitFor } from '../../platform/waits.js'
-import type { ConnectOptions } from './connect-options.js'
-import { formatServer, isStoreUrl, type Server } from './connect-string.js'
-import { openConnection } from './open-connection.js'
-import type { Endpoint, WireDependencies } from './wire-dependencies.js'
+import type { Client } from '../../client/client.ts'
+import { clientAddressOf, readConfigText } from '../../model/members/server-lines.ts'
+import type { Crash } from '../../model/messages/inspection.ts'
+import { waitFor } from '../../platform/waits.ts'
+import type { ConnectOptions } from './connect-options.ts'
+import { formatServer, isStoreUrl, type Server } from './connect-string.ts'
+import { openConnection } from './open-connection.ts'
+import type { Endpoint, WireDependencies } from './wire-dependencies.ts'
 
 const ANSWER_LENGTH_MAX = 65_536
 

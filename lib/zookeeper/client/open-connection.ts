@@ -1,18 +1,18 @@
 /** The implementation of `connect`: validates the options, and opens a client of the servers or of a store's fleet. */
 
 import { hostname } from 'node:os'
-import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { serviceAuthor } from '../../model/author.js'
-import { warnIfDisconnected } from '../../platform/stopping/cluster-worker.js'
-import type { Store } from '../../store/store.js'
-import { type ConnectOptions, namesStore, resolveConnectOptions } from './connect-options.js'
-import { openEnsembleClient } from './ensemble-channel.js'
-import type { FleetDependencies } from './fleet/open-fleet.js'
-import { learnServers, ServerList } from './server-list.js'
-import { SessionLease } from './session-lease.js'
-import { systemDependencies } from './system-dependencies.js'
-import type { WireDependencies } from './wire-dependencies.js'
+import type { Client } from '../../client/client.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
+import { serviceAuthor } from '../../model/author.ts'
+import { warnIfDisconnected } from '../../platform/stopping/cluster-worker.ts'
+import type { Store } from '../../store/store.ts'
+import { type ConnectOptions, namesStore, resolveConnectOptions } from './connect-options.ts'
+import { openEnsembleClient } from './ensemble-channel.ts'
+import type { FleetDependencies } from './fleet/open-fleet.ts'
+import { learnServers, ServerList } from './server-list.ts'
+import { SessionLease } from './session-lease.ts'
+import { systemDependencies } from './system-dependencies.ts'
+import type { WireDependencies } from './wire-dependencies.ts'
 
 /** @param given overrides for the Node.js dependencies */
 export async function openConnection<T = Uint8Array>(
@@ -21,7 +21,7 @@ export async function openConnection<T = Uint8Array>(
   given: Partial<WireDependencies> & Pick<FleetDependencies, 'stopping' | 'lastList'> = {},
 ): Promise<Client<T>> {
   if (namesStore(target))
-    return (await import('./fleet/open-fleet.js')).openFleetConnection(target, options, { host: hostname(), ...given })
+    return (await import('./fleet/open-fleet.ts')).openFleetConnection(target, options, { host: hostname(), ...given })
   const { client, wire } = resolveConnectOptions(target, options)
   const deps = { ...systemDependencies(wire.tls, wire.logger), ...given }
   const servers = new ServerList(wire.servers, deps)

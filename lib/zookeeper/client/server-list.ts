@@ -7,17 +7,17 @@
  * ZooKeeper: StaticHostProvider.
  */
 
-import { CONFIG_PATH, textIn } from '../../client/calls/member-reads.js'
-import type { Channel } from '../../client/channel/channel.js'
-import type { ClientRandom } from '../../client/channel/retry.js'
-import type { Client } from '../../client/client.js'
-import { raw } from '../../client/values/codec.js'
-import { MAX_PEER_ID } from '../../model/ids.js'
-import { type EnsembleConfig, isHostAndPort, type Member } from '../../model/members/ensemble-config.js'
-import { clientAddressOf, hostAndPortOf, readConfigText } from '../../model/members/server-lines.js'
-import type { WireOptions } from './connect-options.js'
-import { formatServer, type Server } from './connect-string.js'
-import type { Endpoint, WireDependencies } from './wire-dependencies.js'
+import { CONFIG_PATH, textIn } from '../../client/calls/member-reads.ts'
+import type { Channel } from '../../client/channel/channel.ts'
+import type { ClientRandom } from '../../client/channel/retry.ts'
+import type { Client } from '../../client/client.ts'
+import { raw } from '../../client/values/codec.ts'
+import { MAX_PEER_ID } from '../../model/ids.ts'
+import { type EnsembleConfig, isHostAndPort, type Member } from '../../model/members/ensemble-config.ts'
+import { clientAddressOf, hostAndPortOf, readConfigText } from '../../model/members/server-lines.ts'
+import type { WireOptions } from './connect-options.ts'
+import { formatServer, type Server } from './connect-string.ts'
+import type { Endpoint, WireDependencies } from './wire-dependencies.ts'
 
 interface Listed {
   readonly server: Server

@@ -6,17 +6,17 @@
  * - With many addresses that share is short, so a step gets at least twice the time that the last handshake needed.
  * - The back-off applies between rounds. After `stop` no socket or timer is left.
  */
-import type { AttachOptions } from '../../client/channel/channel.js'
-import { backOffMs } from '../../client/channel/retry.js'
-import { isFinal } from '../../client/session/session-end.js'
-import { reasonIn } from '../../model/errors.js'
-import { backOff } from '../../platform/waits.js'
-import type { WireOptions } from './connect-options.js'
-import { formatServer } from './connect-string.js'
-import { ConnectError, Handshake } from './handshake.js'
-import type { Servers } from './server-list.js'
-import type { SessionLease } from './session-lease.js'
-import type { Endpoint, WireDependencies } from './wire-dependencies.js'
+import type { AttachOptions } from '../../client/channel/channel.ts'
+import { backOffMs } from '../../client/channel/retry.ts'
+import { isFinal } from '../../client/session/session-end.ts'
+import { reasonIn } from '../../model/errors.ts'
+import { backOff } from '../../platform/waits.ts'
+import type { WireOptions } from './connect-options.ts'
+import { formatServer } from './connect-string.ts'
+import { ConnectError, Handshake } from './handshake.ts'
+import type { Servers } from './server-list.ts'
+import type { SessionLease } from './session-lease.ts'
+import type { Endpoint, WireDependencies } from './wire-dependencies.ts'
 
 /** What all attachments of one client share. */
 export interface ClientState {

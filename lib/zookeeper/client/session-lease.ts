@@ -6,9 +6,9 @@
  * - Any other session expires locally when no server has sent anything for the session timeout.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { leaseMs } from '../../model/tree/session-record.js'
-import type { ClientClock } from '../../platform/clock.js'
+import type { SessionId } from '../../model/ids.ts'
+import { leaseMs } from '../../model/tree/session-record.ts'
+import type { ClientClock } from '../../platform/clock.ts'
 
 /** A session from a connect response. */
 export interface Grant {

@@ -2,18 +2,18 @@
 import { lookup } from 'node:dns/promises'
 import { connect, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, type SecureContext } from 'node:tls'
-import { systemClock } from '../../platform/clock.js'
-import { silentLogger } from '../../platform/logger.js'
-import { systemRandom } from '../../platform/random.js'
-import type { ConnectTlsOptions } from './connect-options.js'
-import { tlsContexts } from './tls-context.js'
+import { systemClock } from '../../platform/clock.ts'
+import { silentLogger } from '../../platform/logger.ts'
+import { systemRandom } from '../../platform/random.ts'
+import type { ConnectTlsOptions } from './connect-options.ts'
+import { tlsContexts } from './tls-context.ts'
 import {
   CLOSED_BY_SERVER,
   type Endpoint,
   type SocketHandlers,
   type WireDependencies,
   type WireSocket,
-} from './wire-dependencies.js'
+} from './wire-dependencies.ts'
 
 /** @throws BAD_OPTIONS for keys and certificates that cannot be read */
 export function systemDependencies(tls: ConnectTlsOptions | undefined, logger = silentLogger): WireDependencies {

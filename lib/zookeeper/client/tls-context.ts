@@ -6,12 +6,12 @@
  */
 import { readFileSync, statSync } from 'node:fs'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
-import { reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { fileOf, passwordInFile, TLS_FILE_BYTES_MAX, type TlsSource } from '../../platform/auth/client-tls.js'
-import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.js'
-import type { Logger } from '../../platform/logger.js'
-import { textOf } from '../../platform/text-file.js'
-import type { ConnectTlsOptions } from './connect-options.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import { fileOf, passwordInFile, TLS_FILE_BYTES_MAX, type TlsSource } from '../../platform/auth/client-tls.ts'
+import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.ts'
+import type { Logger } from '../../platform/logger.ts'
+import { textOf } from '../../platform/text-file.ts'
+import type { ConnectTlsOptions } from './connect-options.ts'
 
 /** Returns a function that gives the current context. @throws BAD_OPTIONS if the first one cannot be made */
 export function tlsContexts(tls: ConnectTlsOptions, logger: Logger): () => SecureContext {

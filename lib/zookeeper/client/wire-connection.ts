@@ -6,22 +6,22 @@
  * - An oversized request is rejected locally, since the server would close the connection.
  * ZooKeeper: ClientCnxn.
  */
-import type { ErrorCode } from '../../model/errors.js'
-import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { nextTick } from '../../platform/timers.js'
-import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
-import { UNSTORED } from '../jute/extensions.js'
-import { eventOf } from '../jute/model-values.js'
-import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
-import { JuteReader } from '../jute/reader.js'
-import * as records from '../jute/records.js'
-import { JuteWriter } from '../jute/writer.js'
-import { codeOf } from './calls/wire-answers.js'
-import type { WireCall } from './calls/wire-call.js'
-import type { Endpoint, WireDependencies, WireSocket } from './wire-dependencies.js'
+import type { ErrorCode } from '../../model/errors.ts'
+import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { nextTick } from '../../platform/timers.ts'
+import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.ts'
+import { UNSTORED } from '../jute/extensions.ts'
+import { eventOf } from '../jute/model-values.ts'
+import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.ts'
+import { JuteReader } from '../jute/reader.ts'
+import * as records from '../jute/records.ts'
+import { JuteWriter } from '../jute/writer.ts'
+import { codeOf } from './calls/wire-answers.ts'
+import type { WireCall } from './calls/wire-call.ts'
+import type { Endpoint, WireDependencies, WireSocket } from './wire-dependencies.ts'
 
 /** The upper bound of vivarium's `answerBytesMax`. Memory grows only with the bytes received. */
 const ANSWER_BYTES_MAX = 1024 * 1024 * 1024

@@ -1,8 +1,8 @@
 /** The dependencies of a remote client: sockets, DNS, clock and randomness. The simulation supplies its own. */
 
-import type { ClientRandom } from '../../client/channel/retry.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { PathServer } from './connect-string.js'
+import type { ClientRandom } from '../../client/channel/retry.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { PathServer } from './connect-string.ts'
 
 /** One resolved address of a host, or a Unix socket. */
 export type Endpoint = { readonly host: string; readonly address: string; readonly port: number } | PathServer

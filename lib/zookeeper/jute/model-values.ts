@@ -1,17 +1,17 @@
 /** Converts single values between Jute records and `model/`. */
 
-import { type ErrorCode, type ReplyCode, ZooKeeperError, zookeeperCodes } from '../../model/errors.js'
-import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
-import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
-import type { Acl, AclEntry } from '../../model/tree/acl.js'
-import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
-import type { Stat } from '../../model/tree/znode.js'
-import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { NO_ZXID } from './op-codes.js'
-import type { JuteReader } from './reader.js'
-import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'
-import { session, text, zxid } from './schema.js'
-import type { JuteWriter } from './writer.js'
+import { type ErrorCode, type ReplyCode, ZooKeeperError, zookeeperCodes } from '../../model/errors.ts'
+import type { CreateRequest, SetDataRequest } from '../../model/messages/request.ts'
+import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.ts'
+import type { Acl, AclEntry } from '../../model/tree/acl.ts'
+import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.ts'
+import type { Stat } from '../../model/tree/znode.ts'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import { NO_ZXID } from './op-codes.ts'
+import type { JuteReader } from './reader.ts'
+import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.ts'
+import { session, text, zxid } from './schema.ts'
+import type { JuteWriter } from './writer.ts'
 
 /** An unknown flag is rejected later, in request order. The opcode determines `lifetime`. */
 export function createOf({ path, data, acl, flags }: CreateRecord, lifetime?: Lifetime): CreateRequest {

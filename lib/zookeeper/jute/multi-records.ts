@@ -7,17 +7,17 @@
  * - Results come in the order of the steps.
  */
 
-import { zookeeperCodes } from '../../model/errors.js'
-import { unreachable } from '../../model/invariant.js'
-import type { CreateRequest, MultiStep, ReadStep } from '../../model/messages/request.js'
-import type { ErrorResponse, ReadStepResponse, StepResponse } from '../../model/messages/response.js'
-import { CONTAINER, type CreateMode, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
-import { CHECK_READ, checkReadStep } from './extensions.js'
-import { createOf, readWatched, setDataOf, statRecord } from './model-values.js'
-import { OpCode } from './op-codes.js'
-import type { JuteReader } from './reader.js'
-import * as records from './records.js'
-import type { JuteWriter } from './writer.js'
+import { zookeeperCodes } from '../../model/errors.ts'
+import { unreachable } from '../../model/invariant.ts'
+import type { CreateRequest, MultiStep, ReadStep } from '../../model/messages/request.ts'
+import type { ErrorResponse, ReadStepResponse, StepResponse } from '../../model/messages/response.ts'
+import { CONTAINER, type CreateMode, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.ts'
+import { CHECK_READ, checkReadStep } from './extensions.ts'
+import { createOf, readWatched, setDataOf, statRecord } from './model-values.ts'
+import { OpCode } from './op-codes.ts'
+import type { JuteReader } from './reader.ts'
+import * as records from './records.ts'
+import type { JuteWriter } from './writer.ts'
 
 interface WireMulti {
   readonly steps: readonly MultiStep[]

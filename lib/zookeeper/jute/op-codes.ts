@@ -1,6 +1,6 @@
 /** ZooKeeper's opcodes, reserved xids and numbered watch modes. */
-import type { AddWatchMode, RemoveWatchType } from '../../model/messages/request.js'
-import type { Zxid } from '../../model/zxid.js'
+import type { AddWatchMode, RemoveWatchType } from '../../model/messages/request.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 export const OpCode = {
   create: 1,

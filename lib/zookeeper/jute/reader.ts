@@ -7,11 +7,11 @@
  * - Bytes after the last field are ignored: a later version may add fields.
  * ZooKeeper: BinaryInputArchive.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { type SessionId, sessionIdFromWords } from '../../model/ids.js'
-import { copyData } from '../../model/tree/znode-data.js'
-import type { Zxid } from '../../model/zxid.js'
-import { NO_ZXID } from './op-codes.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { type SessionId, sessionIdFromWords } from '../../model/ids.ts'
+import { copyData } from '../../model/tree/znode-data.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import { NO_ZXID } from './op-codes.ts'
 
 /** Decodes like Java: invalid UTF-8 becomes U+FFFD, which no path may have. A BOM is an ordinary character. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })

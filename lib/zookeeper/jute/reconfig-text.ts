@@ -6,13 +6,13 @@
  * ZooKeeper: PrepRequestProcessor.
  */
 
-import type { PeerId } from '../../model/ids.js'
-import { isHostAndPort, isPlain, type Member, memberErrors } from '../../model/members/ensemble-config.js'
-import type { MemberChange } from '../../model/members/member-list.js'
-import { linesIn, memberLines, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
-import { sameZxid } from '../../model/zxid.js'
-import { NO_ZXID } from './op-codes.js'
-import type { ReconfigRecord } from './records.js'
+import type { PeerId } from '../../model/ids.ts'
+import { isHostAndPort, isPlain, type Member, memberErrors } from '../../model/members/ensemble-config.ts'
+import type { MemberChange } from '../../model/members/member-list.ts'
+import { linesIn, memberLines, parseServer, peerOf, readMembers } from '../../model/members/server-lines.ts'
+import { sameZxid } from '../../model/zxid.ts'
+import { NO_ZXID } from './op-codes.ts'
+import type { ReconfigRecord } from './records.ts'
 
 /** The limit for all lists of a request together, in characters. */
 const TEXT_MAX = 128 * 1024

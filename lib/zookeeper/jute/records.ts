@@ -18,9 +18,9 @@ import {
   ustring,
   vector,
   zxid,
-} from './schema.js'
+} from './schema.ts'
 
-export { NO_SESSION } from '../../model/ids.js'
+export { NO_SESSION } from '../../model/ids.ts'
 export const PASSWORD_BYTES = 16
 
 // --- connection

@@ -4,10 +4,10 @@
  * - A record is its fields in order, without tags or a length. The order in the source is the order on the wire.
  * - One description serves for reading and writing.
  */
-import type { SessionId } from '../../model/ids.js'
-import type { Zxid } from '../../model/zxid.js'
-import type { JuteReader } from './reader.js'
-import type { JuteWriter } from './writer.js'
+import type { SessionId } from '../../model/ids.ts'
+import type { Zxid } from '../../model/zxid.ts'
+import type { JuteReader } from './reader.ts'
+import type { JuteWriter } from './writer.ts'
 
 export interface Jute<T> {
   /** The minimum encoded size. It bounds the number of items in a frame before any item is read. */

@@ -1,6 +1,6 @@
 /** The records in an Apache ZooKeeper snapshot, which the AdminServer writes and `vivarium import` reads. */
-import { acl } from './records.js'
-import { buffer, type Decoded, int, list, long, record, session, zxid } from './schema.js'
+import { acl } from './records.ts'
+import { buffer, type Decoded, int, list, long, record, session, zxid } from './schema.ts'
 
 export const MAGIC = 0x5a4b534e // ZKSN
 export const VERSION = 2

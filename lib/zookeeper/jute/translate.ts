@@ -6,12 +6,12 @@
  * - A standalone `check`, createSession and deleteContainer are unknown: clients do not send them (ZOOKEEPER-2623).
  */
 
-import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.js'
-import { invariant } from '../../model/invariant.js'
-import type { ClientRequest, Request } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import { keepOpenMark, memberChange, vivariumMark } from './extensions.js'
+import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.ts'
+import { invariant } from '../../model/invariant.ts'
+import type { ClientRequest, Request } from '../../model/messages/request.ts'
+import type { Response } from '../../model/messages/response.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import { keepOpenMark, memberChange, vivariumMark } from './extensions.ts'
 import {
   aclOf,
   aclRecord,
@@ -22,14 +22,14 @@ import {
   setDataOf,
   statRecord,
   writeStat,
-} from './model-values.js'
-import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.js'
-import { addWatchModes, NO_ZXID, OpCode, watchTypes } from './op-codes.js'
-import type { JuteReader } from './reader.js'
-import { changeOf } from './reconfig-text.js'
-import * as records from './records.js'
-import type { Jute } from './schema.js'
-import type { JuteWriter } from './writer.js'
+} from './model-values.ts'
+import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.ts'
+import { addWatchModes, NO_ZXID, OpCode, watchTypes } from './op-codes.ts'
+import type { JuteReader } from './reader.ts'
+import { changeOf } from './reconfig-text.ts'
+import * as records from './records.ts'
+import type { Jute } from './schema.ts'
+import type { JuteWriter } from './writer.ts'
 
 export interface Translated {
   readonly request: ClientRequest

@@ -5,7 +5,7 @@
  * - Between frames at most a small block is kept.
  * - A frame's length is filled in when the frame ends.
  */
-import { invariant } from '../../model/invariant.js'
+import { invariant } from '../../model/invariant.ts'
 
 const NONE = Buffer.alloc(0)
 const BLOCK_BYTES_MIN = 1024

@@ -5,15 +5,15 @@
  * - The first byte distinguishes TLS from plaintext: no connect request or four-letter word begins with 0x16.
  */
 import type { Socket } from 'node:net'
-import type { Identities } from '../../model/tree/acl.js'
-import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
-import { ClientConnection } from './client-connection.js'
-import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
-import { TLS_HANDSHAKE } from './incoming-frames.js'
-import type { ConnectionLimiter, Sessionless } from './limits/connection-limiter.js'
-import type { ListenerKind } from './listeners.js'
-import { remoteOf } from './listening.js'
-import type { TlsHandshakes } from './tls/tls-handshakes.js'
+import type { Identities } from '../../model/tree/acl.ts'
+import type { ProvedByConnection } from '../../platform/auth/auth-scheme.ts'
+import { ClientConnection } from './client-connection.ts'
+import type { ConnectionDependencies, Origin } from './connection-dependencies.ts'
+import { TLS_HANDSHAKE } from './incoming-frames.ts'
+import type { ConnectionLimiter, Sessionless } from './limits/connection-limiter.ts'
+import type { ListenerKind } from './listeners.ts'
+import { remoteOf } from './listening.ts'
+import type { TlsHandshakes } from './tls/tls-handshakes.ts'
 
 export interface SocketDependencies extends ConnectionDependencies {
   readonly handshakes: TlsHandshakes | undefined

@@ -1,15 +1,15 @@
 /** The dependencies of client connections. All connections of a port share one object, since there may be thousands. */
 
-import type { Channel } from '../../client/channel/channel.js'
-import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { ClientPortLimits, Refusal } from './limits/client-port-limits.js'
-import type { ConnectionTokens } from './limits/token-bucket.js'
-import type { Warn } from './listening.js'
-import type { LoopClock } from './out-queue.js'
-import type { RequestDependencies } from './outstanding-requests.js'
-import type { SaslExchange } from './tls/sasl-exchange.js'
-import type { Traffic } from './traffic.js'
+import type { Channel } from '../../client/channel/channel.ts'
+import type { ProvedByConnection } from '../../platform/auth/auth-scheme.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import type { ClientPortLimits, Refusal } from './limits/client-port-limits.ts'
+import type { ConnectionTokens } from './limits/token-bucket.ts'
+import type { Warn } from './listening.ts'
+import type { LoopClock } from './out-queue.ts'
+import type { RequestDependencies } from './outstanding-requests.ts'
+import type { SaslExchange } from './tls/sasl-exchange.ts'
+import type { Traffic } from './traffic.ts'
 
 /** Where a connection comes from. */
 export interface Origin {

@@ -6,12 +6,12 @@
  * - The announced length of an incomplete frame counts towards the limits of the port.
  */
 import type { Socket } from 'node:net'
-import { hasCode } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import { FrameDecoder } from '../../platform/transport/frame.js'
-import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
-import { FIRST_FRAME_BYTES_MAX, type Refusal } from './limits/client-port-limits.js'
-import type { LimitedConnection } from './limits/shared-limits.js'
+import { hasCode } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import { FrameDecoder } from '../../platform/transport/frame.ts'
+import type { ConnectionDependencies, Origin } from './connection-dependencies.ts'
+import { FIRST_FRAME_BYTES_MAX, type Refusal } from './limits/client-port-limits.ts'
+import type { LimitedConnection } from './limits/shared-limits.ts'
 
 export interface FrameConsumer extends LimitedConnection {
   readonly isEnding: boolean

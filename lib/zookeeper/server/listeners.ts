@@ -3,12 +3,12 @@
 import { chmodSync, lstatSync, renameSync, rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { resolve as resolvePath } from 'node:path'
-import { reasonIn, ZooKeeperError } from '../../model/errors.js'
-import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { Listener } from '../../platform/transport/listener.js'
-import { removeStale, withLock } from '../../platform/transport/socket-file.js'
-import { addressOf, type ListeningAddress, type ListenSettings, listen, type Warn } from './listening.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.ts'
+import type { ResolvedClientTls } from '../../platform/auth/client-tls.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { Listener } from '../../platform/transport/listener.ts'
+import { removeStale, withLock } from '../../platform/transport/socket-file.ts'
+import { addressOf, type ListeningAddress, type ListenSettings, listen, type Warn } from './listening.ts'
 
 /** `unified` accepts both plaintext and TLS connections. */
 export type ListenerKind = 'plain' | 'tls' | 'unified' | 'unix'

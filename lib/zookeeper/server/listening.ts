@@ -1,9 +1,9 @@
 /** Opens the client port and the AdminServer's port, and formats the addresses of ports and clients. */
 import { lookup as systemLookup } from 'node:dns/promises'
 import type { ListenOptions, Socket } from 'node:net'
-import { ZooKeeperError } from '../../model/errors.js'
-import { formatAddress, parseAddress } from '../../model/tree/ip-address.js'
-import type { Listener } from '../../platform/transport/listener.js'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { formatAddress, parseAddress } from '../../model/tree/ip-address.ts'
+import type { Listener } from '../../platform/transport/listener.ts'
 
 export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 

@@ -5,16 +5,16 @@
  * - The shared limits of the port count each request once on arrival and once on completion.
  */
 
-import { invariant } from '../../model/invariant.js'
-import type { ClientRequest } from '../../model/messages/request.js'
-import type { ClientClock } from '../../platform/clock.js'
-import { OpCode } from '../jute/op-codes.js'
-import { refused, type Translated } from '../jute/translate.js'
-import type { ClientPortLimits } from './limits/client-port-limits.js'
-import type { RequestThrottle, Throttled } from './limits/request-throttle.js'
-import type { SharedLimits } from './limits/shared-limits.js'
-import type { Traffic } from './traffic.js'
-import type { WireRequest } from './wire-frames.js'
+import { invariant } from '../../model/invariant.ts'
+import type { ClientRequest } from '../../model/messages/request.ts'
+import type { ClientClock } from '../../platform/clock.ts'
+import { OpCode } from '../jute/op-codes.ts'
+import { refused, type Translated } from '../jute/translate.ts'
+import type { ClientPortLimits } from './limits/client-port-limits.ts'
+import type { RequestThrottle, Throttled } from './limits/request-throttle.ts'
+import type { SharedLimits } from './limits/shared-limits.ts'
+import type { Traffic } from './traffic.ts'
+import type { WireRequest } from './wire-frames.ts'
 
 export interface RequestDependencies {
   readonly limits: Pick<ClientPortLimits, 'throttledOpWaitMs'>

@@ -3,8 +3,8 @@
  * A connection reports each event to both.
  * ZooKeeper: ServerStats, ServerCnxn's statistics.
  */
-import { ByteSizes } from '../../model/byte-sizes.js'
-import type { Zxid } from '../../model/zxid.js'
+import { ByteSizes } from '../../model/byte-sizes.ts'
+import type { Zxid } from '../../model/zxid.ts'
 
 export interface Answered {
   readonly opCode: number

@@ -1,12 +1,12 @@
 /** A client port that gets its connections from the peer port (platform/transport/tunnel.ts). */
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
-import type { TunnelServer } from '../../host/clients/tunnels.js'
-import { hostAndPortOf } from '../../model/members/server-lines.js'
-import { queueMicrotask } from '../../platform/timers.js'
-import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
-import { sendThrough } from '../../platform/transport/tunnel.js'
-import { ClientPort, type ClientPortDependencies } from './client-port.js'
+import type { TunnelServer } from '../../host/clients/tunnels.ts'
+import { hostAndPortOf } from '../../model/members/server-lines.ts'
+import { queueMicrotask } from '../../platform/timers.ts'
+import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.ts'
+import { sendThrough } from '../../platform/transport/tunnel.ts'
+import { ClientPort, type ClientPortDependencies } from './client-port.ts'
 
 export function tunnelPort(dependencies: ClientPortDependencies): TunnelServer {
   const port = new ClientPort(dependencies)

@@ -3,21 +3,21 @@
  * The channel would reject an invalid request at once, so it is replaced here by one that fails in request order.
  */
 
-import { decodeAuthor } from '../../model/author.js'
-import { type ReplyCode, zookeeperCodes } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
-import { isTraceable } from '../../model/messages/request.js'
-import { requestRefusal } from '../../model/messages/request-check.js'
-import type { Response, UnstoredResponse } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import { requestTrailer, UNSTORED } from '../jute/extensions.js'
-import { asSeen, replyCodeOf, STATE_CONNECTED, typeOfEvent } from '../jute/model-values.js'
-import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
-import { JuteReader } from '../jute/reader.js'
-import * as records from '../jute/records.js'
-import { type Translated, translate } from '../jute/translate.js'
-import type { JuteWriter } from '../jute/writer.js'
+import { decodeAuthor } from '../../model/author.ts'
+import { type ReplyCode, zookeeperCodes } from '../../model/errors.ts'
+import type { SessionId } from '../../model/ids.ts'
+import { isTraceable } from '../../model/messages/request.ts'
+import { requestRefusal } from '../../model/messages/request-check.ts'
+import type { Response, UnstoredResponse } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import { requestTrailer, UNSTORED } from '../jute/extensions.ts'
+import { asSeen, replyCodeOf, STATE_CONNECTED, typeOfEvent } from '../jute/model-values.ts'
+import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.ts'
+import { JuteReader } from '../jute/reader.ts'
+import * as records from '../jute/records.ts'
+import { type Translated, translate } from '../jute/translate.ts'
+import type { JuteWriter } from '../jute/writer.ts'
 
 export interface WireRequest {
   readonly xid: number

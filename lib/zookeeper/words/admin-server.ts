@@ -8,12 +8,12 @@
  * ZooKeeper: JettyAdminServer.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { Listener } from '../../platform/transport/listener.js'
-import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.js'
-import { type Command, commands } from './commands.js'
-import { answer, answerJson, type JsonObject } from './json-text.js'
-import { isTooLong, NOT_SERVING, type ServerView, TOO_LONG } from './server-view.js'
-import { SnapshotCommand, type SnapshotDependencies } from './snapshot-command.js'
+import { Listener } from '../../platform/transport/listener.ts'
+import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.ts'
+import { type Command, commands } from './commands.ts'
+import { answer, answerJson, type JsonObject } from './json-text.ts'
+import { isTooLong, NOT_SERVING, type ServerView, TOO_LONG } from './server-view.ts'
+import { SnapshotCommand, type SnapshotDependencies } from './snapshot-command.ts'
 
 export interface AdminServerOptions extends ListeningAddress {
   /** The path of the commands: `/commands`. */

@@ -5,15 +5,15 @@
  * ZooKeeper: Commands.
  */
 
-import type { ServerFacts } from '../../host/status/server-facts.js'
-import type { MemberReport } from '../../host/status/status-report.js'
-import { formatZxid } from '../../model/zxid.js'
-import { NO_ZXID } from '../jute/op-codes.js'
-import { DIGEST_VERSION } from '../jute/snapshot-records.js'
-import type { ClientConnection } from '../server/client-connection.js'
-import { hostAndPort } from '../server/listening.js'
-import type { JsonObject } from './json-text.js'
-import { monitored } from './mntr.js'
+import type { ServerFacts } from '../../host/status/server-facts.ts'
+import type { MemberReport } from '../../host/status/status-report.ts'
+import { formatZxid } from '../../model/zxid.ts'
+import { NO_ZXID } from '../jute/op-codes.ts'
+import { DIGEST_VERSION } from '../jute/snapshot-records.ts'
+import type { ClientConnection } from '../server/client-connection.ts'
+import { hostAndPort } from '../server/listening.ts'
+import type { JsonObject } from './json-text.ts'
+import { monitored } from './mntr.ts'
 import {
   proposalSizes,
   resetConnectionStats,
@@ -22,8 +22,8 @@ import {
   sessionFacts,
   watchCounts,
   watchersByPath,
-} from './server-view.js'
-import { Fraction, longOfDigest, longOfSession, longOfZxid } from './word-text.js'
+} from './server-view.ts'
+import { Fraction, longOfDigest, longOfSession, longOfZxid } from './word-text.ts'
 
 export interface Command {
   /** The first one is the command's name in its answer. */

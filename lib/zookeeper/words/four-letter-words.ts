@@ -7,11 +7,11 @@
  *   only if the operator allows them (CVE-2017-5637).
  */
 
-import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
-import { formatZxid, type Zxid } from '../../model/zxid.js'
-import { NO_ZXID } from '../jute/op-codes.js'
-import type { ClientConnection } from '../server/client-connection.js'
-import { monitored } from './mntr.js'
+import type { ServerFacts, ServerLists } from '../../host/status/server-facts.ts'
+import { formatZxid, type Zxid } from '../../model/zxid.ts'
+import { NO_ZXID } from '../jute/op-codes.ts'
+import type { ClientConnection } from '../server/client-connection.ts'
+import { monitored } from './mntr.ts'
 import {
   isTooLong,
   NOT_SERVING,
@@ -23,8 +23,8 @@ import {
   TOO_LONG,
   watchCounts,
   watchersByPath,
-} from './server-view.js'
-import { dated, Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
+} from './server-view.ts'
+import { dated, Fraction, hexOf, indented, lines, longOfDigest } from './word-text.ts'
 
 const WORD_BYTES = 4
 /** Length of the argument of `stmk`. */

@@ -4,7 +4,7 @@
  */
 
 import type { ServerResponse } from 'node:http'
-import { Fraction } from './word-text.js'
+import { Fraction } from './word-text.ts'
 
 type Json = null | boolean | number | bigint | string | Fraction | readonly Json[] | JsonObject
 export interface JsonObject {

@@ -1,8 +1,8 @@
 /** The figures of `mntr`, with ZooKeeper's names and in its order: those of the port, of the peer and of a leader. */
-import type { LeaderGauges } from '../../host/status/peer-figures.js'
-import type { ServerFacts } from '../../host/status/server-facts.js'
-import type { ServerView } from './server-view.js'
-import { Fraction } from './word-text.js'
+import type { LeaderGauges } from '../../host/status/peer-figures.ts'
+import type { ServerFacts } from '../../host/status/server-facts.ts'
+import type { ServerView } from './server-view.ts'
+import { Fraction } from './word-text.ts'
 
 type Figures = Readonly<Record<string, string | number | Fraction>>
 

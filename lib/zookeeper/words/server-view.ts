@@ -3,14 +3,14 @@
  * AdminServer's commands present the same facts in two formats.
  */
 
-import type { LeaderGauges } from '../../host/status/peer-figures.js'
-import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
-import type { SessionId } from '../../model/ids.js'
-import { isAfter, ZERO } from '../../model/zxid.js'
-import { shortNameOf } from '../jute/op-codes.js'
-import type { ClientConnection } from '../server/client-connection.js'
-import type { ListeningAddress } from '../server/listening.js'
-import type { Traffic } from '../server/traffic.js'
+import type { LeaderGauges } from '../../host/status/peer-figures.ts'
+import type { ServerFacts, ServerLists } from '../../host/status/server-facts.ts'
+import type { SessionId } from '../../model/ids.ts'
+import { isAfter, ZERO } from '../../model/zxid.ts'
+import { shortNameOf } from '../jute/op-codes.ts'
+import type { ClientConnection } from '../server/client-connection.ts'
+import type { ListeningAddress } from '../server/listening.ts'
+import type { Traffic } from '../server/traffic.ts'
 
 export interface ServerView {
   readonly traffic: Traffic

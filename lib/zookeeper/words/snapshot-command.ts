@@ -8,12 +8,12 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
-import type { Credentials } from '../../host/clients/root-access.js'
-import { inLowEpoch } from '../../model/fence.js'
-import { formatZxid } from '../../model/zxid.js'
-import { plainAddress } from '../server/listening.js'
-import { answerJson } from './json-text.js'
-import { SnapshotFile, type SnapshotSource } from './snapshot-file.js'
+import type { Credentials } from '../../host/clients/root-access.ts'
+import { inLowEpoch } from '../../model/fence.ts'
+import { formatZxid } from '../../model/zxid.ts'
+import { plainAddress } from '../server/listening.ts'
+import { answerJson } from './json-text.ts'
+import { SnapshotFile, type SnapshotSource } from './snapshot-file.ts'
 
 export interface SnapshotDependencies {
   /** The error code for these credentials. Undefined if they allow a snapshot. */

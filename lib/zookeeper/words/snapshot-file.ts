@@ -8,15 +8,15 @@
  * ZooKeeper: FileSnap, DataTree, SnapStream.
  */
 
-import type { SessionId } from '../../model/ids.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { bytesOfData } from '../../model/tree/znode-data.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
-import { adler32 } from '../jute/adler32.js'
-import { aclRecord } from '../jute/model-values.js'
-import { type AclRecord, NO_SESSION } from '../jute/records.js'
-import { list, text, zxid } from '../jute/schema.js'
+import type { SessionId } from '../../model/ids.ts'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.ts'
+import type { Znode } from '../../model/tree/znode.ts'
+import { bytesOfData } from '../../model/tree/znode-data.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import { adler32 } from '../jute/adler32.ts'
+import { aclRecord } from '../jute/model-values.ts'
+import { type AclRecord, NO_SESSION } from '../jute/records.ts'
+import { list, text, zxid } from '../jute/schema.ts'
 import {
   DIGEST_VERSION,
   digest,
@@ -31,8 +31,8 @@ import {
   type SessionTimeout,
   timeout,
   VERSION,
-} from '../jute/snapshot-records.js'
-import { JuteWriter } from '../jute/writer.js'
+} from '../jute/snapshot-records.ts'
+import { JuteWriter } from '../jute/writer.ts'
 
 /** The state. `entries` is read twice. */
 export interface SnapshotSource {

@@ -1,7 +1,7 @@
 /** Formats the answers to four-letter words: lines, and numbers and dates as Java writes them. */
-import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
-import type { Digest } from '../../model/tree/digest.js'
-import { type Zxid, zxidToBigint } from '../../model/zxid.js'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.ts'
+import type { Digest } from '../../model/tree/digest.ts'
+import { type Zxid, zxidToBigint } from '../../model/zxid.ts'
 
 export function lines(all: readonly string[]): string {
   return all.map(line => `${line}\n`).join('')

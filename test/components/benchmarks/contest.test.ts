@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { Contest, type ContestOptions } from '../../../benchmarks/contest.js'
-import { Elections } from '../../../benchmarks/elections.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Contest, type ContestOptions } from '../../../benchmarks/contest.ts'
+import { Elections } from '../../../benchmarks/elections.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe("V8's flag of `vivarium serve` in a benchmark", function () {
   this.timeout(120_000)

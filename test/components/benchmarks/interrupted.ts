@@ -1,6 +1,6 @@
 /** A program that starts a server, as a benchmark does, and then waits to be interrupted. Run by processes.test.ts. */
 import { spawn } from 'node:child_process'
-import { endAllAtExit, OWN_GROUP, owned, temporaryFolder } from '../../../benchmarks/processes.js'
+import { endAllAtExit, OWN_GROUP, owned, temporaryFolder } from '../../../benchmarks/processes.ts'
 
 endAllAtExit()
 const folder = await temporaryFolder()

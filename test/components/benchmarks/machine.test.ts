@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { bareMiB, memoryMiB, peaksDuring } from '../../../benchmarks/machine.js'
+import { bareMiB, memoryMiB, peaksDuring } from '../../../benchmarks/machine.ts'
 
 describe('the memory of a process in a benchmark', function () {
   this.timeout(60_000)

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { startMinimal } from '../../../benchmarks/ensembles/minimal.js'
-import { pacedWrites } from '../../../benchmarks/load/paced-writes.js'
+import { startMinimal } from '../../../benchmarks/ensembles/minimal.ts'
+import { pacedWrites } from '../../../benchmarks/load/paced-writes.ts'
 
 describe('the minimal ensemble of the benchmarks', () => {
   it('answers the paced writes that ZooKeeper gets, also when they overlap', async () => {

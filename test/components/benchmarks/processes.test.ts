@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { bundled } from '../../support/children.js'
+import { bundled } from '../../support/children.ts'
 
 const program = fileURLToPath(new URL('./interrupted.ts', import.meta.url))
 

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os'
 import { expect } from 'chai'
-import { LOOPBACK, THREE_VOTERS } from '../../../benchmarks/ensembles/ensemble.js'
-import { startVivarium } from '../../../benchmarks/ensembles/vivarium.js'
+import { LOOPBACK, THREE_VOTERS } from '../../../benchmarks/ensembles/ensemble.ts'
+import { startVivarium } from '../../../benchmarks/ensembles/vivarium.ts'
 
 describe('the members of a benchmark', () => {
   for (const [cause, program] of [

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { serve } from '../../../lib/cli/commands/ops/run-server.js'
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { serve } from '../../../lib/cli/commands/ops/run-server.ts'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('serve', function () {
   this.timeout(90_000)

@@ -1,11 +1,11 @@
 /** Lifetimes on a lone server whose clock was ahead once, so that `mtime` stays in the future. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { loadShared } from '../../../lib/client/shared/shared.js'
-import { type Client, json, type SharedMapOptions, sharedMap, text } from '../../../lib/index.js'
-import { Counter, Queue, RateLimiter, Schedule } from '../../../lib/recipes/index.js'
-import { listOf, Machine, World } from '../../support/peers/movable-peers.js'
-import { record } from '../../support/peers/observations.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { loadShared } from '../../../lib/client/shared/shared.ts'
+import { type Client, json, type SharedMapOptions, sharedMap, text } from '../../../lib/index.ts'
+import { Counter, Queue, RateLimiter, Schedule } from '../../../lib/recipes/index.ts'
+import { listOf, Machine, World } from '../../support/peers/movable-peers.ts'
+import { record } from '../../support/peers/observations.ts'
 
 const [SECOND, MINUTE] = [1000, 60_000]
 const AHEAD_MS = 50 * MINUTE

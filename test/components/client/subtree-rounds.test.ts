@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Requests } from '../../../lib/client/calls/requests.js'
-import { json, op, Peer, syncFolder } from '../../../lib/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { upTo } from '../../support/peers/observations.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Requests } from '../../../lib/client/calls/requests.ts'
+import { json, op, Peer, syncFolder } from '../../../lib/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { upTo } from '../../support/peers/observations.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 /** How often a read begins while none is in flight. */
 async function roundsOfReads(work: () => Promise<unknown>): Promise<number> {

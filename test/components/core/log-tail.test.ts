@@ -1,9 +1,9 @@
 /** If a collection finds 100 proposals alive, V8 may allocate all later ones in its old generation. */
 import assert from 'node:assert/strict'
-import { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { collectGarbage } from '../../integration/memory/garbage.js'
-import { proposal } from '../../unit/core/zab/zab-world.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { collectGarbage } from '../../integration/memory/garbage.ts'
+import { proposal } from '../../unit/core/zab/zab-world.ts'
 
 describe('the log of a busy peer', () => {
   it('keeps no applied proposal alive beside its tail', async () => {

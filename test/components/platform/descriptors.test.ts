@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { builtFile, root } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { builtFile, root } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const PROGRAM = fileURLToPath(new URL('descriptors.mjs', import.meta.url))
 

@@ -1,8 +1,8 @@
 /** Only the build calls these functions. descriptors.test.ts has a real shortage, and new-install.test.ts an install. */
 import { expect } from 'chai'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { importLate, requireLate } from '../../../lib/platform/loading/late-loads.js'
-import { firstLoadFailure, loadFailures } from '../../../lib/platform/loading/load-failures.js'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { importLate, requireLate } from '../../../lib/platform/loading/late-loads.ts'
+import { firstLoadFailure, loadFailures } from '../../../lib/platform/loading/load-failures.ts'
 
 const failing = (code: string) => (): never => {
   throw Object.assign(new Error(`${code}: /srv/application`), { code })

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'chai'
-import { hardLimitIn, ownBytesIn, SystemMemoryGauge } from '../../../lib/platform/memory-gauge.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { hardLimitIn, ownBytesIn, SystemMemoryGauge } from '../../../lib/platform/memory-gauge.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 function limitWith(groups: string, files: Record<string, number>): number | undefined {
   const root = testFolder()

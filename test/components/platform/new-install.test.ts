@@ -3,10 +3,10 @@ import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { RELEASE } from '../../../lib/model/release.js'
-import { builtFile, root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { RELEASE } from '../../../lib/model/release.ts'
+import { builtFile, root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const dataUrl = (source: string) => `data:text/javascript,${encodeURIComponent(source)}`
 /** Each chunk prints its URL when it has run. */

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { readSecretText } from '../../../lib/platform/secret-files.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { readSecretText } from '../../../lib/platform/secret-files.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a secret in a file', () => {
   function read(bytes: Uint8Array): string {

@@ -3,8 +3,8 @@ import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { Shutdown, systemShutdownRuntime } from '../../../lib/platform/shutdown.js'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { Shutdown, systemShutdownRuntime } from '../../../lib/platform/shutdown.ts'
 
 describe('the warnings of a stop', () => {
   const reason = new ZooKeeperError('ABORTED', 'a signal')

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { Peer, start } from '../../../lib/index.js'
-import { placeOf } from '../../../lib/recipes/bus/own-address.js'
-import { MemoryStore } from '../../../lib/store/memory-store.js'
-import { freePorts } from '../../support/free-ports.js'
-import { Heard } from '../../support/refusal.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { Peer, start } from '../../../lib/index.ts'
+import { placeOf } from '../../../lib/recipes/bus/own-address.ts'
+import { MemoryStore } from '../../../lib/store/memory-store.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { Heard } from '../../support/refusal.ts'
 
 describe('the address of a bus', function () {
   this.timeout(30_000)

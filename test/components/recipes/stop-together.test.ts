@@ -1,11 +1,11 @@
 /** All instances stop, while their work still uses the bus. */
 import { EventEmitter } from 'node:events'
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { json, ZooKeeperError } from '../../../lib/index.js'
-import { Shutdown } from '../../../lib/platform/shutdown.js'
-import { Bus, RateLimiter } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { json, ZooKeeperError } from '../../../lib/index.ts'
+import { Shutdown } from '../../../lib/platform/shutdown.ts'
+import { Bus, RateLimiter } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 async function instance(ensemble: Ensemble, name: string) {
   const zk = await ensemble.client(1, { codec: json })

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
+import { builtFile } from '../../support/built.ts'
 
 function reject(before: string, after = '') {
   const program = `

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { openLocalPeer } from '../../../lib/compose.js'
-import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
-import { OpenedPeer } from '../../../lib/host/peer.js'
-import type { LocalPeer } from '../../../lib/host/running-peer.js'
-import { takeInstance } from '../../../lib/start/instance.js'
-import { MemoryStore } from '../../../lib/testing/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { Heard, leavesNothing } from '../../support/refusal.js'
+import { openLocalPeer } from '../../../lib/compose.ts'
+import { resolvePeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { OpenedPeer } from '../../../lib/host/peer.ts'
+import type { LocalPeer } from '../../../lib/host/running-peer.ts'
+import { takeInstance } from '../../../lib/start/instance.ts'
+import { MemoryStore } from '../../../lib/testing/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { Heard, leavesNothing } from '../../support/refusal.ts'
 
 describe("start with the application's adapter of a store", function () {
   this.timeout(60_000)

@@ -2,10 +2,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'chai'
-import { HELD } from '../../../lib/storage/level/directory/directory-lock.js'
-import { isHeldByFormerProcess, writeOwner } from '../../../lib/storage/level/directory/directory-owner.js'
-import { lockFile } from '../../../lib/storage/level/directory/file-lock.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { HELD } from '../../../lib/storage/level/directory/directory-lock.ts'
+import { isHeldByFormerProcess, writeOwner } from '../../../lib/storage/level/directory/directory-owner.ts'
+import { lockFile } from '../../../lib/storage/level/directory/file-lock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const FIELDS = '"pid":4194305,"opener":"app.js:3","directory":"/data","host":"shop","born":"0","held":"1:2"'
 const OF_0_7 = `{${FIELDS}}`

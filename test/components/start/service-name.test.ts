@@ -2,11 +2,11 @@
 import { hostname } from 'node:os'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type StartedClient, start } from '../../../lib/index.js'
-import { Group, Lock, leader$ } from '../../../lib/recipes/index.js'
-import { Variables } from '../../../lib/start/variables.js'
-import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.js'
-import { rejectionOf } from '../../support/refusal.js'
+import { type StartedClient, start } from '../../../lib/index.ts'
+import { Group, Lock, leader$ } from '../../../lib/recipes/index.ts'
+import { Variables } from '../../../lib/start/variables.ts'
+import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.ts'
+import { rejectionOf } from '../../support/refusal.ts'
 
 const PROCESS = `${hostname()}:${process.pid}`
 

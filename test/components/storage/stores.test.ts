@@ -1,12 +1,12 @@
 /** Behaviour of this package's stores beyond the checks that every storage must pass. */
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { PeerId, Storage } from '../../../lib/index.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { changes, codeOf, proposal, proposals } from '../../../lib/testing/compliance/storage-values.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import type { PeerId, Storage } from '../../../lib/index.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
+import { changes, codeOf, proposal, proposals } from '../../../lib/testing/compliance/storage-values.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const identity = { ensemble: 'test', peer: 1 as PeerId }
 const stores: Readonly<Record<string, (dataDir: string) => Storage>> = {

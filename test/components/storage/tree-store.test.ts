@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE, type PeerId, type Storage } from '../../../lib/index.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { changes, contents, proposals, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.js'
-import { DataDir, watchingWrites } from '../../support/peers/data-dir.js'
+import { OPEN_ACL_UNSAFE, type PeerId, type Storage } from '../../../lib/index.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
+import { changes, contents, proposals, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, watchingWrites } from '../../support/peers/data-dir.ts'
 
 describe('tree store', () => {
   let data: DataDir

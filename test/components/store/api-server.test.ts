@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
-import { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
-import { rejectionOf } from '../../support/refusal.js'
-import { SkippingClock } from '../../support/stores/skipping-clock.js'
+import { ApiServer } from '../../../lib/store/kubernetes/api-server.ts'
+import { rejectionOf } from '../../support/refusal.ts'
+import { SkippingClock } from '../../support/stores/skipping-clock.ts'
 
 describe('a request to the API server', () => {
   it('waits for Retry-After, and is repeated after 429, or after a server error if it reads', async () => {

@@ -3,8 +3,8 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import fs from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { expect } from 'chai'
-import { FileStore } from '../../../lib/store/file/file-store.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { FileStore } from '../../../lib/store/file/file-store.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const OPERATIONS = ['open', 'link', 'mkdir', 'readdir', 'readFile', 'rename', 'rm', 'rmdir', 'unlink'] as const
 const signal = new AbortController().signal

@@ -3,11 +3,11 @@ import { cp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { openStore, type Store } from '../../../lib/store/index.js'
-import { storeChecks } from '../../../lib/testing/compliance/index.js'
-import { refused, rejectionOf } from '../../support/refusal.js'
-import { runChecks } from '../../support/run-checks.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { openStore, type Store } from '../../../lib/store/index.ts'
+import { storeChecks } from '../../../lib/testing/compliance/index.ts'
+import { refused, rejectionOf } from '../../support/refusal.ts'
+import { runChecks } from '../../support/run-checks.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 runChecks(
   'the store at file://',

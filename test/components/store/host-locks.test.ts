@@ -4,14 +4,14 @@ import { chmod, cp, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { HostLocks } from '../../../lib/store/file/host-locks.js'
-import { locksOf } from '../../../lib/store/file/store-locks.js'
-import { knowsAbsence } from '../../../lib/store/lock-id.js'
-import { MemoryStore } from '../../../lib/store/memory-store.js'
-import { openPeerStore } from '../../../lib/store/peer-store.js'
-import type { Store } from '../../../lib/store/store.js'
-import { Heard } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { HostLocks } from '../../../lib/store/file/host-locks.ts'
+import { locksOf } from '../../../lib/store/file/store-locks.ts'
+import { knowsAbsence } from '../../../lib/store/lock-id.ts'
+import { MemoryStore } from '../../../lib/store/memory-store.ts'
+import { openPeerStore } from '../../../lib/store/peer-store.ts'
+import type { Store } from '../../../lib/store/store.ts'
+import { Heard } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const OVERLAYFS = 0x794c7630
 

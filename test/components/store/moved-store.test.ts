@@ -1,6 +1,6 @@
 import { pathToFileURL } from 'node:url'
-import { testFolder } from '../../support/temporary-folders.js'
-import { expectMove, expectSeed } from './moved-store.js'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { expectMove, expectSeed } from './moved-store.ts'
 
 describe('the examples of docs/operating/store.md', function () {
   this.timeout(60_000)

@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import type * as Vivarium from '../../../lib/index.js'
-import { builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
+import type * as Vivarium from '../../../lib/index.ts'
+import { builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
 
 const page = readFileSync(join(root, 'docs/operating/store.md'), 'utf8')
 const section = page.split('\n## Moving or copying a store\n')[1]!

@@ -1,12 +1,12 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { Heard, refused } from '../../support/refusal.js'
-import { type Behaviour, refusal, startBucket, withoutVersionDeletes } from '../../support/stores/bucket.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+import { Peer, type PeerOptions } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { Heard, refused } from '../../support/refusal.ts'
+import { type Behaviour, refusal, startBucket, withoutVersionDeletes } from '../../support/stores/bucket.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 function open(options: Partial<PeerOptions> = {}): Promise<Peer> {
   const transport = tcp({ host: '127.0.0.1', port: 0, secret: 'the secret of this fleet' })

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
-import { S3Store } from '../../../lib/store/s3/s3-store.js'
-import { rejectionOf } from '../../support/refusal.js'
-import { type Behaviour, refusal, startBucket, withoutVersionDeletes } from '../../support/stores/bucket.js'
-import { eventually } from '../../support/until.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
+import { checkConditionalWrites } from '../../../lib/store/conditional-writes.ts'
+import { S3Store } from '../../../lib/store/s3/s3-store.ts'
+import { rejectionOf } from '../../support/refusal.ts'
+import { type Behaviour, refusal, startBucket, withoutVersionDeletes } from '../../support/stores/bucket.ts'
+import { eventually } from '../../support/until.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 const { signal } = new AbortController()
 const DATA = Buffer.from('data')

@@ -1,5 +1,5 @@
 /** A process or thread that registers with a store, and with `count` increments an object for ever. */
-import { openStore } from '../../../lib/store/index.js'
+import { openStore } from '../../../lib/store/index.ts'
 
 const [url, count] = process.argv.slice(2)
 const signal = new AbortController().signal

@@ -2,12 +2,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { Peer, text } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { textOf } from '../../docs/page-list.js'
-import { vivarium } from '../../support/command-line.js'
-import { backedUp } from '../../support/stores/backed-up.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Peer, text } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { textOf } from '../../docs/page-list.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { backedUp } from '../../support/stores/backed-up.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('docs/operating/backup.md', function () {
   this.timeout(60_000)

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { MessageChannel } from 'node:worker_threads'
 import { expect } from 'chai'
-import { answerOver, askOver, closeCalls } from '../../../lib/thread/node/blocking-calls.js'
-import { paced } from '../../../lib/thread/node/paced-port.js'
-import { settled } from '../../support/virtual-clock.js'
+import { answerOver, askOver, closeCalls } from '../../../lib/thread/node/blocking-calls.ts'
+import { paced } from '../../../lib/thread/node/paced-port.ts'
+import { settled } from '../../support/virtual-clock.ts'
 
 describe('the ports between two threads', () => {
   let ports: MessageChannel

@@ -1,13 +1,13 @@
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/index.js'
-import { frameHeader } from '../../../lib/platform/transport/frame.js'
-import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
-import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import { StreamLink } from '../../../transports/stream/index.js'
-import { nextUncaught } from '../../support/next-uncaught.js'
-import { until } from '../../support/until.js'
+import { hasCode } from '../../../lib/index.ts'
+import { frameHeader } from '../../../lib/platform/transport/frame.ts'
+import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.ts'
+import { Recorder } from '../../../lib/testing/compliance/transport-bench.ts'
+import { StreamLink } from '../../../transports/stream/index.ts'
+import { nextUncaught } from '../../support/next-uncaught.ts'
+import { until } from '../../support/until.ts'
 
 /** A stream that records each write separately. The test feeds it with `push`. */
 class Wire extends Duplex {

@@ -1,5 +1,5 @@
 /** Reads the members of an interface or a constant from a formatted source file, each with its comment. */
-import { textOf } from '../page-list.js'
+import { textOf } from '../page-list.ts'
 
 export interface Member {
   readonly name: string

@@ -2,11 +2,11 @@
  * The tables of options. A row has the doc comment of an option, its `@default`, and the bounds that validate it.
  * A new option of a declaration below gets its row without a change here.
  */
-import { cfgKeys } from '../../../lib/cli/zoo-cfg/cfg-keys.js'
-import { autopilotNumbers } from '../../../lib/host/options/autopilot-options.js'
-import { clientPortNumbers } from '../../../lib/host/options/client-port-options.js'
-import { peerNumbers } from '../../../lib/host/options/peer-options.js'
-import { type Member, membersOf, split, table } from './doc-comments.js'
+import { cfgKeys } from '../../../lib/cli/zoo-cfg/cfg-keys.ts'
+import { autopilotNumbers } from '../../../lib/host/options/autopilot-options.ts'
+import { clientPortNumbers } from '../../../lib/host/options/client-port-options.ts'
+import { peerNumbers } from '../../../lib/host/options/peer-options.ts'
+import { type Member, membersOf, split, table } from './doc-comments.ts'
 
 type Bounds = Readonly<Record<string, { readonly min: number; readonly max: number }>>
 

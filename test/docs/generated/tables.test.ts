@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { GENERATED } from '../markdown.js'
-import { docs, textOf } from '../page-list.js'
-import { tables, withCurrentTables } from './tables.js'
+import { GENERATED } from '../markdown.ts'
+import { docs, textOf } from '../page-list.ts'
+import { tables, withCurrentTables } from './tables.ts'
 
 describe('the generated tables of the manual', () => {
   it('are current', () => {

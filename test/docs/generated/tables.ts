@@ -5,13 +5,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { catalog, type MetricName } from '../../../lib/host/metrics/catalog.js'
-import { zookeeperCodes } from '../../../lib/model/errors.js'
-import { root } from '../../support/built.js'
-import { GENERATED } from '../markdown.js'
-import { docs, textOf } from '../page-list.js'
-import { type Member, membersOf, split, table } from './doc-comments.js'
-import { optionTables } from './option-tables.js'
+import { catalog, type MetricName } from '../../../lib/host/metrics/catalog.ts'
+import { zookeeperCodes } from '../../../lib/model/errors.ts'
+import { root } from '../../support/built.ts'
+import { GENERATED } from '../markdown.ts'
+import { docs, textOf } from '../page-list.ts'
+import { type Member, membersOf, split, table } from './doc-comments.ts'
+import { optionTables } from './option-tables.ts'
 
 const COMMON_ERRORS = [
   ...['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION', 'NOT_EMPTY', 'CONNECTION_LOSS', 'OPERATION_TIMEOUT', 'LEASE_LOST'],

@@ -2,10 +2,10 @@
 import { expect } from 'chai'
 import { Observable } from 'rxjs'
 import * as z from 'zod'
-import { type Client, json, op, sharedMap, withSchema } from '../../../lib/index.js'
-import { type Lease, Lock, lead, lead$, RateLimiter } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
+import { type Client, json, op, sharedMap, withSchema } from '../../../lib/index.ts'
+import { type Lease, Lock, lead, lead$, RateLimiter } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
 
 describe('the mistakes without a warning', () => {
   let ensemble: Ensemble

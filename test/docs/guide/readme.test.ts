@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { RunningProgram } from '../../support/running-program.js'
-import { followPage, stop } from '../page-commands.js'
+import type { RunningProgram } from '../../support/running-program.ts'
+import { followPage, stop } from '../page-commands.ts'
 
 const COUNT = /^count: (\d+)$/
 

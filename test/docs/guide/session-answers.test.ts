@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
 import express from 'express'
 import session, { type Store } from 'express-session'
-import { sessionStore } from '../../../examples/session-store.js'
-import { Peer } from '../../../lib/index.js'
+import { sessionStore } from '../../../examples/session-store.ts'
+import { Peer } from '../../../lib/index.ts'
 
 const MAX_AGE_MS = 600_000
 /** Two such waits outlast a cookie, and one does not. */

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { upTo } from '../../support/peers/observations.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { textOf } from '../page-list.js'
+import { root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { upTo } from '../../support/peers/observations.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { textOf } from '../page-list.ts'
 
 const run = promisify(execFile)
 const PROGRAM = /```ts\n(.*?)```\n(?:\n```text\n(.*?)```)?/gs

@@ -1,5 +1,5 @@
-import { followPage, stop } from '../page-commands.js'
-import { exactly } from '../page-members.js'
+import { followPage, stop } from '../page-commands.ts'
+import { exactly } from '../page-members.ts'
 
 const PAGE = 'docs/guide/socket-io.md'
 

@@ -1,7 +1,7 @@
 /** The fragments on the page about web frameworks come from the examples that `npm run suite -- frameworks` runs. */
 import { expect } from 'chai'
-import { programsOf } from '../markdown.js'
-import { textOf } from '../page-list.js'
+import { programsOf } from '../markdown.ts'
+import { textOf } from '../page-list.ts'
 
 const FILES = [
   'fastify/server.ts',

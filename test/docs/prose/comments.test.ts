@@ -1,6 +1,6 @@
 /** Rules for the comments of the product. `npm run lint` checks them. */
 import { expect } from 'chai'
-import { sourcesIn } from '../../architecture/source-files.js'
+import { sourcesIn } from '../../architecture/source-files.ts'
 
 const COLUMNS_MAX = 120
 

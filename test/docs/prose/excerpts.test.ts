@@ -3,7 +3,7 @@
  * The lines of a block follow each other in the file, whatever their indentation. A line `// …` stands for any lines.
  */
 import { expect } from 'chai'
-import { pages, textOf } from '../page-list.js'
+import { pages, textOf } from '../page-list.ts'
 
 const EXCERPT = /^<!-- excerpt: (\S+) -->\n```\w+\n([\s\S]*?\n)```$/gm
 

@@ -1,6 +1,6 @@
 /** Checks that every file named in a file header exists. After moving a file, this test lists the headers to update. */
 import { expect } from 'chai'
-import { sourcesIn } from '../../architecture/source-files.js'
+import { sourcesIn } from '../../architecture/source-files.ts'
 
 const sources = sourcesIn('lib', 'transports', 'test', 'benchmarks', 'examples')
 const everything = [...sources.keys()]

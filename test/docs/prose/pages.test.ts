@@ -2,11 +2,11 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { silenceReasons } from '../../../lib/model/health-causes.js'
-import { sourcesIn } from '../../architecture/source-files.js'
-import { root } from '../../support/built.js'
-import { filesNamedIn, proseOf } from '../markdown.js'
-import { pages, textOf } from '../page-list.js'
+import { silenceReasons } from '../../../lib/model/health-causes.ts'
+import { sourcesIn } from '../../architecture/source-files.ts'
+import { root } from '../../support/built.ts'
+import { filesNamedIn, proseOf } from '../markdown.ts'
+import { pages, textOf } from '../page-list.ts'
 
 /** Prose must name the peer, client or caller. */
 const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i

@@ -1,12 +1,12 @@
 /** Three member processes on loopback, with their logs. */
 import { ok } from 'node:assert/strict'
-import type { Health } from '../../../lib/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { eventually } from '../../support/until.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import { loopback, type Network } from '../harness/network.js'
-import { ProcessEnsemble } from '../harness/process-ensemble.js'
-import { proxied } from '../network/proxy.js'
+import type { Health } from '../../../lib/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { eventually } from '../../support/until.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import { loopback, type Network } from '../harness/network.ts'
+import { ProcessEnsemble } from '../harness/process-ensemble.ts'
+import { proxied } from '../network/proxy.ts'
 
 export const TOKEN = 'token-of-the-breakdowns'
 export const WATCHES_WARN_ABOVE = 10_000

@@ -8,10 +8,10 @@
  * - The logs are printed after a failure, and with --logs.
  */
 import { parseArgs } from 'node:util'
-import { Browser, installedBrowser } from '../../support/browser.js'
-import { builtFile } from '../../support/built.js'
-import { type Breakdown, breakdowns } from './breakdowns.js'
-import { Ensemble, type Member, TOKEN, timeUntil } from './ensemble.js'
+import { Browser, installedBrowser } from '../../support/browser.ts'
+import { builtFile } from '../../support/built.ts'
+import { type Breakdown, breakdowns } from './breakdowns.ts'
+import { Ensemble, type Member, TOKEN, timeUntil } from './ensemble.ts'
 
 const flag = { type: 'boolean', default: false } as const
 const { values } = parseArgs({ options: { only: { type: 'string' }, 'no-timing': flag, logs: flag } })

@@ -1,13 +1,13 @@
 /** A bus between real processes of `start()`. It prints how long a flood blocks the event loop. Needs a build. */
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { FROM_SOURCES } from '../../support/children.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { until } from '../../support/until.js'
-import { namespacesMissing, unshare } from '../network/namespaces.js'
-import { allLinked, Instance, memberVariables, statesOf } from './instances.js'
+import { root } from '../../support/built.ts'
+import { FROM_SOURCES } from '../../support/children.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { until } from '../../support/until.ts'
+import { namespacesMissing, unshare } from '../network/namespaces.ts'
+import { allLinked, Instance, memberVariables, statesOf } from './instances.ts'
 
 interface Flood {
   readonly sent: number

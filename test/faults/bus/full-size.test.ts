@@ -1,11 +1,11 @@
 /** A bus of `start()` with many subjects or subscribers, and beside instances that it cannot reach. On real time. */
 import { expect } from 'chai'
-import { start } from '../../../lib/index.js'
-import { Bus } from '../../../lib/recipes/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { figure } from '../../support/peers/metric-samples.js'
-import { upTo } from '../../support/peers/observations.js'
-import { until } from '../../support/until.js'
+import { start } from '../../../lib/index.ts'
+import { Bus } from '../../../lib/recipes/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { figure } from '../../support/peers/metric-samples.ts'
+import { upTo } from '../../support/peers/observations.ts'
+import { until } from '../../support/until.ts'
 
 const started = (env = {}) => start({ env: { VIVARIUM_LOG_LEVEL: 'error', ...env }, sessionTimeoutMs: 40_000 })
 

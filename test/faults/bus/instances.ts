@@ -1,8 +1,8 @@
 /** Starts instance.mjs, and gives it commands. */
 import { fileURLToPath } from 'node:url'
-import { root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { until } from '../../support/until.js'
+import { root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { until } from '../../support/until.ts'
 
 export interface State {
   readonly messages: number

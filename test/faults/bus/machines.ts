@@ -1,6 +1,6 @@
 /** Runs inside namespaces. Prints the addresses that the instances of a bus on three machines find for themselves. */
-import { namespaces, prepareInside } from '../network/namespaces.js'
-import { allLinked, Instance, memberVariables } from './instances.js'
+import { namespaces, prepareInside } from '../network/namespaces.ts'
+import { allLinked, Instance, memberVariables } from './instances.ts'
 
 async function hostsOf(variables: (hosts: readonly string[]) => readonly NodeJS.ProcessEnv[]): Promise<string[]> {
   const network = await namespaces(3)

@@ -7,13 +7,13 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Observable } from 'rxjs'
-import type { Client } from '../../../lib/client/client.js'
-import { type Codec, json } from '../../../lib/client/values/codec.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { connect } from '../../../lib/zookeeper/client/connect.js'
-import { beatStreams, LOSSES } from './beats.js'
-import { Leftovers } from './leftovers.js'
-import type { Tally } from './tally.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { type Codec, json } from '../../../lib/client/values/codec.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { connect } from '../../../lib/zookeeper/client/connect.ts'
+import { beatStreams, LOSSES } from './beats.ts'
+import { Leftovers } from './leftovers.ts'
+import type { Tally } from './tally.ts'
 
 const CALL_MS = 3000
 const PAUSE_MS = 40

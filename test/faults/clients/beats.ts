@@ -3,11 +3,11 @@
  * Only a client that has authenticated may read them.
  */
 import { combineLatest, concatMap, from, map, merge, type Observable, of, switchMap } from 'rxjs'
-import { op } from '../../../lib/client/calls/transaction.js'
-import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/values/codec.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import { Permission } from '../../../lib/model/tree/acl.js'
+import { op } from '../../../lib/client/calls/transaction.ts'
+import type { Client } from '../../../lib/client/client.ts'
+import { json } from '../../../lib/client/values/codec.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { Permission } from '../../../lib/model/tree/acl.ts'
 
 const BEAT = '/beat'
 const acl = [{ scheme: 'auth', id: '', perms: Permission.ALL }]

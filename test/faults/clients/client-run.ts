@@ -5,15 +5,15 @@
  * - Then it must show one more beat, which proves that it has its watch. Every earlier promise must have settled.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Client } from '../../../lib/client/client.js'
-import { until } from '../../support/until.js'
-import { FaultRandom } from '../fault-random.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import { Application, connectTo } from './application.js'
-import { writeBeat } from './beats.js'
-import { serverFaults } from './server-faults.js'
-import { IDS, type Product, prepareServers, type Servers } from './servers.js'
-import { Tally } from './tally.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { until } from '../../support/until.ts'
+import { FaultRandom } from '../fault-random.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import { Application, connectTo } from './application.ts'
+import { writeBeat } from './beats.ts'
+import { serverFaults } from './server-faults.ts'
+import { IDS, type Product, prepareServers, type Servers } from './servers.ts'
+import { Tally } from './tally.ts'
 
 export interface ClientRunOptions {
   readonly product: Product

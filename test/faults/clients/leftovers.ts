@@ -1,6 +1,6 @@
 /** The timers and sockets that some code has made and not ended, also those that do not keep the process alive. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
-import { turns } from '../../support/until.js'
+import { turns } from '../../support/until.ts'
 
 const KINDS = new Set(['Timeout', 'TCPWRAP'])
 /** Node.js reports the end of a resource a few turns of the event loop later. */

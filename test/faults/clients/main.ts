@@ -5,8 +5,8 @@
  * After a violation it exits with code 1. The seed repeats the faults, but not the timing of the processes.
  */
 import { parseArgs } from 'node:util'
-import { apacheAbsence } from '../../support/zookeeper/apache-server.js'
-import { clientRun } from './client-run.js'
+import { apacheAbsence } from '../../support/zookeeper/apache-server.ts'
+import { clientRun } from './client-run.ts'
 
 const { values } = parseArgs({
   options: {

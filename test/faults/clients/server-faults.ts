@@ -1,6 +1,6 @@
 /** The faults of client-run.ts, by name. Each lasts until `Servers.heal`. */
-import { between } from '../harness/network.js'
-import { CLIENTS, IDS, type Servers } from './servers.js'
+import { between } from '../harness/network.ts'
+import { CLIENTS, IDS, type Servers } from './servers.ts'
 
 type Fault = (servers: Servers, roles: { readonly leader: number; readonly follower: number }) => Promise<unknown>
 

@@ -1,8 +1,8 @@
 /** The program of one vivarium server of servers.ts. */
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
 import { plan } from '../harness/parent.mjs'
-import type { BasePlan } from '../harness/process-ensemble.js'
+import type { BasePlan } from '../harness/process-ensemble.ts'
 
 const { listen, ...options } = plan as BasePlan
 await Peer.open({ ...options, transport: tcp(listen) })

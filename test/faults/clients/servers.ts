@@ -1,10 +1,10 @@
 /** Three servers of vivarium or Apache ZooKeeper, with their links and client ports behind ../network/proxy.ts. */
-import { freePorts } from '../../support/free-ports.js'
-import { ApacheServer } from '../../support/zookeeper/apache-server.js'
-import { word } from '../../support/zookeeper/wire-client.js'
-import type { FaultRandom } from '../fault-random.js'
-import { ProcessEnsemble } from '../harness/process-ensemble.js'
-import { type ProxyNetwork, proxied } from '../network/proxy.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { ApacheServer } from '../../support/zookeeper/apache-server.ts'
+import { word } from '../../support/zookeeper/wire-client.ts'
+import type { FaultRandom } from '../fault-random.ts'
+import { ProcessEnsemble } from '../harness/process-ensemble.ts'
+import { type ProxyNetwork, proxied } from '../network/proxy.ts'
 
 export type Product = 'vivarium' | 'apache'
 type Server = Pick<ApacheServer, 'port' | 'start' | 'kill' | 'stop'>

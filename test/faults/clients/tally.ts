@@ -1,5 +1,5 @@
 /** What the applications of client-run.ts share: violations, counts, unsettled promises and the holder of the lock. */
-import type { Lease } from '../../../lib/recipes/index.js'
+import type { Lease } from '../../../lib/recipes/index.ts'
 
 export class Tally {
   readonly violations: string[] = []

@@ -4,9 +4,9 @@
  * - A write that begins under a newer leader is never committed by an older one.
  * - A read behind a sync never returns an older state.
  */
-import type { Established } from './cluster.js'
-import type { Ledger } from './ledger.js'
-import type { Written } from './protocol.js'
+import type { Established } from './cluster.ts'
+import type { Ledger } from './ledger.ts'
+import type { Written } from './protocol.ts'
 
 /** An acknowledged write and its position in the log. */
 export interface Placed {

@@ -2,12 +2,12 @@
  * The members of a crash or fault test, and what they report.
  * Two things are violations: a process that ends without being killed here, and two leaders of one epoch.
  */
-import type { Network } from '../harness/network.js'
-import { type BasePlan, ProcessEnsemble } from '../harness/process-ensemble.js'
-import type { Ledger } from './ledger.js'
-import type { Orders } from './member.js'
-import type { Mutant } from './mutants.js'
-import { type FromMember, type MemberConfig, type MemberState, type Pace, WRITERS } from './protocol.js'
+import type { Network } from '../harness/network.ts'
+import { type BasePlan, ProcessEnsemble } from '../harness/process-ensemble.ts'
+import type { Ledger } from './ledger.ts'
+import type { Orders } from './member.ts'
+import type { Mutant } from './mutants.ts'
+import { type FromMember, type MemberConfig, type MemberState, type Pace, WRITERS } from './protocol.ts'
 
 export type MemberNumber = number
 

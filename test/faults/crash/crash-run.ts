@@ -5,15 +5,15 @@
  * - A seed fixes the kills and the writes, but not their interleaving. It often reproduces a bug, but not always.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import { FaultRandom } from '../fault-random.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import { loopback } from '../harness/network.js'
-import { Cluster } from './cluster.js'
-import { Ledger } from './ledger.js'
-import type { Mutant } from './mutants.js'
-import { checkLive, progress, startMissing } from './settled.js'
-import { verifyDisks } from './verify.js'
+import { until } from '../../support/until.ts'
+import { FaultRandom } from '../fault-random.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import { loopback } from '../harness/network.ts'
+import { Cluster } from './cluster.ts'
+import { Ledger } from './ledger.ts'
+import type { Mutant } from './mutants.ts'
+import { checkLive, progress, startMissing } from './settled.ts'
+import { verifyDisks } from './verify.ts'
 
 export interface CrashOptions {
   readonly kills: number

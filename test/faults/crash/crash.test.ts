@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { runCrashTest } from './crash-run.js'
+import { runCrashTest } from './crash-run.ts'
 
 describe('three killed processes', () => {
   it('lose no acknowledged write: one kill of the leader, one of a follower, one of all', async function () {

@@ -2,7 +2,7 @@
  * The writers' reports, and the queries that need no replica: the counts, and which paths were deleted.
  * It lacks the calls that were in flight when a writer's process was killed, because their outcome is unknown.
  */
-import type { ConfirmedRead, Written } from './protocol.js'
+import type { ConfirmedRead, Written } from './protocol.ts'
 
 export class Ledger {
   /** Named by their token. A delete has the path that it deleted. */

@@ -4,8 +4,8 @@
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
  */
 import { parseArgs } from 'node:util'
-import { runCrashTest } from './crash-run.js'
-import { type Mutant, mutants } from './mutants.js'
+import { runCrashTest } from './crash-run.ts'
+import { type Mutant, mutants } from './mutants.ts'
 
 const { values } = parseArgs({
   options: { kills: { type: 'string', default: '50' }, seed: { type: 'string' }, mutant: { type: 'string' } },

@@ -2,19 +2,19 @@
  * One member process of the ensemble under test: a TCP peer with its data on disk, its writers and its observers.
  * cluster.ts runs it.
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { zxidToBigint } from '../../../lib/model/zxid.js'
-import { Peer } from '../../../lib/peer.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { Database } from '../../../lib/storage/level/leveldb/database.js'
-import type { Recovered, SnapshotHeader, SnapshotInstaller } from '../../../lib/storage/storage.js'
-import { tcp } from '../../../transports/tcp/index.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { zxidToBigint } from '../../../lib/model/zxid.ts'
+import { Peer } from '../../../lib/peer.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { Database } from '../../../lib/storage/level/leveldb/database.ts'
+import type { Recovered, SnapshotHeader, SnapshotInstaller } from '../../../lib/storage/storage.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
 import { plan, report, takeOrders } from '../harness/parent.mjs'
-import { mutateProcess, tapped } from './mutants.js'
-import { Observers } from './observers.js'
-import { type FromMember, type MemberConfig, type MemberState, TICK_MS } from './protocol.js'
-import { Writer } from './writer.js'
+import { mutateProcess, tapped } from './mutants.ts'
+import { Observers } from './observers.ts'
+import { type FromMember, type MemberConfig, type MemberState, TICK_MS } from './protocol.ts'
+import { Writer } from './writer.ts'
 
 const config = plan as MemberConfig
 const { id, dataDir, members, listen, pace, checkpointLogBytes, logBytesKept, mutant } = config

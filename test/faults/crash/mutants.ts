@@ -7,14 +7,14 @@
  * - `unknown-is-ok`: a client counts an unanswered call as done (in writer.ts). Found by the loss of a leader.
  * - `silent-stream`: an observable does not read again after its peer is back. Found by partitions.
  */
-import { ConflatedRead } from '../../../lib/client/streams/observe.js'
-import { Leader } from '../../../lib/core/zab/leader.js'
-import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
-import type { Zxid } from '../../../lib/model/zxid.js'
-import type { Recovered, Storage } from '../../../lib/storage/storage.js'
-import { type TappedCall, TappedStorage } from '../../support/peers/tapped-storage.js'
+import { ConflatedRead } from '../../../lib/client/streams/observe.ts'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import type { Epochs } from '../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.ts'
+import type { Zxid } from '../../../lib/model/zxid.ts'
+import type { Recovered, Storage } from '../../../lib/storage/storage.ts'
+import { type TappedCall, TappedStorage } from '../../support/peers/tapped-storage.ts'
 
 export const mutants = [
   'ack-early',

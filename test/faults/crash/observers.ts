@@ -6,14 +6,14 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { firstValueFrom, lastValueFrom, merge, tap } from 'rxjs'
-import type { Client } from '../../../lib/client/client.js'
-import type { DataState } from '../../../lib/client/streams/streams.js'
-import { text } from '../../../lib/client/values/codec.js'
-import type { OpenedPeer } from '../../../lib/host/peer.js'
-import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { FaultRandom } from '../fault-random.js'
-import type { FromMember, MemberConfig } from './protocol.js'
-import { WRITERS } from './protocol.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { DataState } from '../../../lib/client/streams/streams.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import type { OpenedPeer } from '../../../lib/host/peer.ts'
+import type { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { FaultRandom } from '../fault-random.ts'
+import type { FromMember, MemberConfig } from './protocol.ts'
+import { WRITERS } from './protocol.ts'
 
 const READ_PAUSE_MS = 50
 const RETRY_PAUSE_MS = 50

@@ -1,6 +1,6 @@
 /** The messages between the parent of a crash or fault test and its members. Structured clone lets bigints pass. */
-import type { BasePlan } from '../harness/process-ensemble.js'
-import type { Mutant } from './mutants.js'
+import type { BasePlan } from '../harness/process-ensemble.ts'
+import type { Mutant } from './mutants.ts'
 
 /** The tick of every member. */
 export const TICK_MS = 500

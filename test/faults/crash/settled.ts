@@ -1,10 +1,10 @@
 /** The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import type { Cluster } from './cluster.js'
-import type { Ledger } from './ledger.js'
-import type { Mutant } from './mutants.js'
+import { until } from '../../support/until.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import type { Cluster } from './cluster.ts'
+import type { Ledger } from './ledger.ts'
+import type { Mutant } from './mutants.ts'
 
 export function startMissing(cluster: Cluster, mutant: Mutant | undefined): void {
   for (const member of cluster.ids) if (!cluster.running.includes(member)) cluster.start(member, mutant)

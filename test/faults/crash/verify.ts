@@ -7,18 +7,18 @@
  * - Zxids follow the order of the answers, for each writer and in real time. Versions have no gap and no fork.
  * - The checks of answers.ts hold. A session does nothing after its end.
  */
-import { applyTxn } from '../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../lib/core/replica.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal, Txn } from '../../../lib/model/messages/txn.js'
-import { formatDigest } from '../../../lib/model/tree/digest.js'
-import { bytesOfData } from '../../../lib/model/tree/znode-data.js'
-import { formatZxid, sameZxid, zxidToBigint } from '../../../lib/model/zxid.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { checkConfirmedReads, checkEpochs, checkOrder, type Placed, targetOf } from './answers.js'
-import type { Established } from './cluster.js'
-import type { Ledger } from './ledger.js'
-import type { Written } from './protocol.js'
+import { applyTxn } from '../../../lib/core/operations/apply-txn.ts'
+import { Replica } from '../../../lib/core/replica.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Proposal, Txn } from '../../../lib/model/messages/txn.ts'
+import { formatDigest } from '../../../lib/model/tree/digest.ts'
+import { bytesOfData } from '../../../lib/model/tree/znode-data.ts'
+import { formatZxid, sameZxid, zxidToBigint } from '../../../lib/model/zxid.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { checkConfirmedReads, checkEpochs, checkOrder, type Placed, targetOf } from './answers.ts'
+import type { Established } from './cluster.ts'
+import type { Ledger } from './ledger.ts'
+import type { Written } from './protocol.ts'
 
 export interface Verified {
   readonly znodes: number

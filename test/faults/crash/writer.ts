@@ -5,13 +5,13 @@
  * - `/shared`, `/seq` and `/eph`, which all writers use
  */
 
-import { op } from '../../../lib/client/calls/transaction.js'
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
-import type { OpenedPeer } from '../../../lib/host/peer.js'
-import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { FaultRandom } from '../fault-random.js'
-import type { FromMember, MemberConfig, OperationKind, Written } from './protocol.js'
+import { op } from '../../../lib/client/calls/transaction.ts'
+import type { Client } from '../../../lib/client/client.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import type { OpenedPeer } from '../../../lib/host/peer.ts'
+import type { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { FaultRandom } from '../fault-random.ts'
+import type { FromMember, MemberConfig, OperationKind, Written } from './protocol.ts'
 
 const weights = { create: 24, sequential: 8, set: 22, cas: 5, multi: 12, 'failing multi': 3, ephemeral: 6, delete: 26 }
 /** Large enough that a member that was down for a second has missed more than a peer with a short log retains. */

@@ -7,10 +7,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, open, readdir, stat } from 'node:fs/promises'
 import { expect } from 'chai'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { changes, codeOf, proposals, znode } from '../../../lib/testing/compliance/storage-values.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { DataDir } from '../../support/peers/data-dir.js'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { changes, codeOf, proposals, znode } from '../../../lib/testing/compliance/storage-values.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { DataDir } from '../../support/peers/data-dir.ts'
 
 const PAGE = 4096
 

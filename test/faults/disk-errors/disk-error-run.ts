@@ -9,12 +9,12 @@ import { spawn, spawnSync } from 'node:child_process'
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundled } from '../../support/children.js'
-import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { FaultRandom } from '../fault-random.js'
-import { nodeCommand } from '../harness/node-command.js'
-import { type Acknowledged, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.js'
-import { callsIn, faults, straced } from './faults.js'
+import { bundled } from '../../support/children.ts'
+import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
+import { FaultRandom } from '../fault-random.ts'
+import { nodeCommand } from '../harness/node-command.ts'
+import { type Acknowledged, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.ts'
+import { callsIn, faults, straced } from './faults.ts'
 
 export interface DiskErrorOptions {
   readonly points: number

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { lowSpace, mountsMissing, runDiskErrors, straceMissing } from './disk-error-run.js'
+import { lowSpace, mountsMissing, runDiskErrors, straceMissing } from './disk-error-run.ts'
 
 describe('a process whose disk fails', () => {
   it('D2, D7: stops, says why, ends, and has lost nothing: failed calls, and full disks', async function () {

@@ -1,6 +1,6 @@
 /** The output lines of a victim, and the later check that every acknowledged write exists and the peer works again. */
 import { createHash } from 'node:crypto'
-import { Peer } from '../../../lib/peer.js'
+import { Peer } from '../../../lib/peer.ts'
 
 export interface VictimConfig {
   readonly dataDir: string

@@ -3,7 +3,7 @@
  * With one thread in libuv's pool, N counts the calls of the peer, and separately those of LevelDB's own thread.
  */
 import { join } from 'node:path'
-import { BACKUP } from '../../../lib/storage/level/leveldb/write-ahead-backup.js'
+import { BACKUP } from '../../../lib/storage/level/leveldb/write-ahead-backup.ts'
 
 export interface Fault {
   readonly name: string

@@ -5,8 +5,8 @@
  */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { Peer } from '../../../lib/peer.js'
+import type { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { Peer } from '../../../lib/peer.ts'
 
 const MIB = 1024 ** 2
 const place = process.argv[2]!

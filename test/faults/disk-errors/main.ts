@@ -5,7 +5,7 @@
  * `--mutant` uses a store that swallows failed appends, which the test must find.
  */
 import { parseArgs } from 'node:util'
-import { runDiskErrors } from './disk-error-run.js'
+import { runDiskErrors } from './disk-error-run.ts'
 
 const { values } = parseArgs({
   options: {

@@ -6,9 +6,9 @@
  * Run by disk-error-run.ts: `victim.ts <VictimConfig as JSON>`. With `verify`, it checks an earlier run's writes.
  */
 import { readFileSync, writeSync } from 'node:fs'
-import { Peer } from '../../../lib/peer.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { type Acknowledged, bytesOf, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.js'
+import { Peer } from '../../../lib/peer.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { type Acknowledged, bytesOf, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.ts'
 
 const config = JSON.parse(process.argv[2]!) as VictimConfig
 const say = (line: VictimLine): unknown => writeSync(1, `${JSON.stringify(line)}\n`)

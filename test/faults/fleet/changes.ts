@@ -3,9 +3,9 @@
  * Only the end or the removal of a leader may cost an election.
  */
 import { equal } from 'node:assert/strict'
-import type { Instance } from './instance.js'
-import { Members, PEER_PORT } from './members.js'
-import type { Trial } from './trial.js'
+import type { Instance } from './instance.ts'
+import { Members, PEER_PORT } from './members.ts'
+import type { Trial } from './trial.ts'
 
 const unnoticed = { within: 'failover', electionsMax: 0 } as const
 const oneElection = { within: 'failover', electionsMax: 1 } as const

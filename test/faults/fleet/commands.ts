@@ -2,10 +2,10 @@
 import { deepEqual, match } from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { builtFile } from '../../support/built.js'
-import { HTTP_PORT, type Launch, processOf } from './instance.js'
-import { checkout, node, run } from './site.js'
-import type { Trial } from './trial.js'
+import { builtFile } from '../../support/built.ts'
+import { HTTP_PORT, type Launch, processOf } from './instance.ts'
+import { checkout, node, run } from './site.ts'
+import type { Trial } from './trial.ts'
 
 type Command = (words: readonly string[]) => Promise<Buffer>
 

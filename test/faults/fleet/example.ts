@@ -1,7 +1,7 @@
 /** Where the stand-ins find the files of examples/deploy, and the programs that these files name. */
 import { basename, join } from 'node:path'
-import { root } from '../../support/built.js'
-import { checkout, node } from './site.js'
+import { root } from '../../support/built.ts'
+import { checkout, node } from './site.ts'
 
 export function exampleFile(name: string): string {
   return join(root, 'examples/deploy', name)

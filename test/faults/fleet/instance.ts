@@ -2,10 +2,10 @@
 import { appendFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
-import type { Peer, StatusReport } from '../../../lib/index.js'
-import { type Health, isOfEnsemble } from '../../../lib/model/health-causes.js'
-import { MemberProcess } from '../harness/member-process.js'
-import { hasUsers, localized, type Machine } from './site.js'
+import type { Peer, StatusReport } from '../../../lib/index.ts'
+import { type Health, isOfEnsemble } from '../../../lib/model/health-causes.ts'
+import { MemberProcess } from '../harness/member-process.ts'
+import { hasUsers, localized, type Machine } from './site.ts'
 
 export const HTTP_PORT = 8080
 

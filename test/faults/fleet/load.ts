@@ -1,5 +1,5 @@
 /** A steady load: one new znode each period, through each instance in turn. An instance has one write at a time. */
-import type { Instance } from './instance.js'
+import type { Instance } from './instance.ts'
 
 export interface LoadFigures {
   writes: number

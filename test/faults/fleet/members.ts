@@ -1,10 +1,10 @@
 /** Starts and stops processes of member.mjs. A member's name is its data directory. The name `peers` has them all. */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import type { Peer, PeerOptions } from '../../../lib/index.js'
-import { HTTP_PORT, type Instance } from './instance.js'
-import { checkout, type Machine, node } from './site.js'
-import type { Trial } from './trial.js'
+import type { Peer, PeerOptions } from '../../../lib/index.ts'
+import { HTTP_PORT, type Instance } from './instance.ts'
+import { checkout, type Machine, node } from './site.ts'
+import type { Trial } from './trial.ts'
 
 export const PEER_PORT = 2888
 const GRACE_MS = 30_000

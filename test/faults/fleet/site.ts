@@ -9,9 +9,9 @@ import { randomInt } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { root } from '../../support/built.js'
-import { NameServer } from '../../support/name-server.js'
-import { insideNamespaces } from '../network/namespaces.js'
+import { root } from '../../support/built.ts'
+import { NameServer } from '../../support/name-server.ts'
+import { insideNamespaces } from '../network/namespaces.ts'
 
 export interface Machine {
   readonly address: string

@@ -1,7 +1,7 @@
 /** Runs trials and prints their steps. A trial that fails keeps its directory, with the log of all processes. */
-import { keepFolder, removeFolder } from '../../support/temporary-folders.js'
-import { Trial } from './trial.js'
-import { table, violations } from './verdict.js'
+import { keepFolder, removeFolder } from '../../support/temporary-folders.ts'
+import { Trial } from './trial.ts'
+import { table, violations } from './verdict.ts'
 
 export type Scenario = (trial: Trial) => Promise<void>
 

@@ -8,12 +8,12 @@ import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { StatusReport } from '../../../lib/index.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { Instance, type Launch, logLine } from './instance.js'
-import { Load } from './load.js'
-import { Site } from './site.js'
-import { disagreement, type Expectation, type StepResult } from './verdict.js'
+import type { StatusReport } from '../../../lib/index.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { Instance, type Launch, logLine } from './instance.ts'
+import { Load } from './load.ts'
+import { Site } from './site.ts'
+import { disagreement, type Expectation, type StepResult } from './verdict.ts'
 
 const WAIT_TIMEOUT_MS = 240_000
 const POLL_MS = 100

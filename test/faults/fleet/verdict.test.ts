@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { disagreement, NOISE_MS, type StepResult, type View, violations } from './verdict.js'
+import { disagreement, NOISE_MS, type StepResult, type View, violations } from './verdict.ts'
 
 describe('the verdict of the fleet test', () => {
   const figures = { name: 'step', tookMs: 1, writes: 1, elections: 0, stopMs: 200, slowestMs: 1, failures: [] }

@@ -1,6 +1,6 @@
 /** Checks a fleet and the figures of a step. Counts are always checked, times only on request. */
-import type { StatusReport } from '../../../lib/index.js'
-import type { LoadFigures } from './load.js'
+import type { StatusReport } from '../../../lib/index.ts'
+import type { LoadFigures } from './load.ts'
 
 /** A write pause may exceed its baseline by this, or by 50 %: during a change, processes start and exit. */
 export const NOISE_MS = 150

@@ -4,13 +4,13 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-sasl.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import { DigestMd5Client, DigestMd5Server } from '../../../lib/platform/auth/digest-md5.js'
-import { pemBlocks } from '../../../lib/platform/auth/key-store.js'
-import { readPkcs12 } from '../../../lib/platform/auth/pkcs12.js'
-import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'
-import type { Decoder } from './decoder.js'
+import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-sasl.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { DigestMd5Client, DigestMd5Server } from '../../../lib/platform/auth/digest-md5.ts'
+import { pemBlocks } from '../../../lib/platform/auth/key-store.ts'
+import { readPkcs12 } from '../../../lib/platform/auth/pkcs12.ts'
+import { subjectOf } from '../../../lib/platform/auth/x509-subject.ts'
+import type { Decoder } from './decoder.ts'
 
 const store = (name: string) => readFileSync(new URL(`stores/${name}.p12`, import.meta.url))
 const certificate = () => readPkcs12(store('plain'), '')[0]!.der

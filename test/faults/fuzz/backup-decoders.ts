@@ -1,13 +1,13 @@
 /** The decoders of a backup. Its records are fuzzed without their frames, whose tags would stop every change. */
 import { readFileSync } from 'node:fs'
-import { BackupCheck } from '../../../lib/host/backup/backup-check.js'
-import { BackupFrames, PREFIX_BYTES } from '../../../lib/host/backup/backup-frames.js'
-import { HEADER_BYTES, secretOf } from '../../../lib/host/backup/backup-header.js'
-import { type BackupRecord, decodeBackupRecord, encodeBackupRecord } from '../../../lib/host/backup/backup-records.js'
-import { crc32 } from '../../../lib/model/codec/checksum.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { Decoder } from './decoder.js'
+import { BackupCheck } from '../../../lib/host/backup/backup-check.ts'
+import { BackupFrames, PREFIX_BYTES } from '../../../lib/host/backup/backup-frames.ts'
+import { HEADER_BYTES, secretOf } from '../../../lib/host/backup/backup-header.ts'
+import { type BackupRecord, decodeBackupRecord, encodeBackupRecord } from '../../../lib/host/backup/backup-records.ts'
+import { crc32 } from '../../../lib/model/codec/checksum.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { Decoder } from './decoder.ts'
 
 const isTyped = (error: unknown) => hasCode(error, 'BACKUP_DAMAGED') || hasCode(error, 'DATA_TOO_NEW')
 

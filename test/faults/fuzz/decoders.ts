@@ -9,15 +9,15 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Arbitrary } from 'fast-check'
 import * as fc from 'fast-check'
-import { decodeCborValue, encodeCborValue } from '../../../lib/model/codec/cbor.js'
-import { crc32 } from '../../../lib/model/codec/checksum.js'
-import { decodeMessage, encodeMessage } from '../../../lib/model/codec/message-codec.js'
-import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../../../lib/model/codec/record.js'
+import { decodeCborValue, encodeCborValue } from '../../../lib/model/codec/cbor.ts'
+import { crc32 } from '../../../lib/model/codec/checksum.ts'
+import { decodeMessage, encodeMessage } from '../../../lib/model/codec/message-codec.ts'
+import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../../../lib/model/codec/record.ts'
 import {
   decodeSnapshotChunk,
   SnapshotChunkReader,
   SnapshotChunkWriter,
-} from '../../../lib/model/codec/snapshot-chunk.js'
+} from '../../../lib/model/codec/snapshot-chunk.ts'
 import {
   decodeSession,
   decodeStoredZnode,
@@ -25,47 +25,47 @@ import {
   encodeSession,
   encodeZnode,
   SharedParts,
-} from '../../../lib/model/codec/tree-codec.js'
-import { type ErrorCode, ZooKeeperError } from '../../../lib/model/errors.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { FrameDecoder, frameHeader } from '../../../lib/platform/transport/frame.js'
+} from '../../../lib/model/codec/tree-codec.ts'
+import { type ErrorCode, ZooKeeperError } from '../../../lib/model/errors.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { FrameDecoder, frameHeader } from '../../../lib/platform/transport/frame.ts'
 import {
   decodeHello,
   decodeRefusal,
   encodeHello,
   encodeRefusal,
   refusalCodes,
-} from '../../../lib/platform/transport/handshake.js'
-import { decodeMembershipView, encodeMembershipView } from '../../../lib/platform/transport/membership-view.js'
-import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/directory/identity.js'
-import { Malformed } from '../../../lib/storage/level/leveldb/byte-reader.js'
-import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.js'
-import { decodeWords, encodeWords } from '../../../lib/storage/level/leveldb/fixed-record.js'
-import { readManifest } from '../../../lib/storage/level/leveldb/manifest.js'
-import { uncompress } from '../../../lib/storage/level/leveldb/snappy.js'
-import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.js'
-import { decodeSlot, encodeSlot } from '../../../lib/storage/level/log/durable-watermark.js'
+} from '../../../lib/platform/transport/handshake.ts'
+import { decodeMembershipView, encodeMembershipView } from '../../../lib/platform/transport/membership-view.ts'
+import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/directory/identity.ts'
+import { Malformed } from '../../../lib/storage/level/leveldb/byte-reader.ts'
+import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.ts'
+import { decodeWords, encodeWords } from '../../../lib/storage/level/leveldb/fixed-record.ts'
+import { readManifest } from '../../../lib/storage/level/leveldb/manifest.ts'
+import { uncompress } from '../../../lib/storage/level/leveldb/snappy.ts'
+import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.ts'
+import { decodeSlot, encodeSlot } from '../../../lib/storage/level/log/durable-watermark.ts'
 import {
   type CheckpointRecord,
   checkpointOperation,
   decodeCheckpoint,
-} from '../../../lib/storage/level/tree/checkpoint-record.js'
-import { decodeTreeEntry, encodeTreeEntry } from '../../../lib/storage/level/tree/tree-entry.js'
-import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import { translate } from '../../../lib/zookeeper/jute/translate.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import { SecretExchange } from '../../../transports/tcp/secret-exchange.js'
-import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
-import * as arbitrary from '../../support/arbitraries.js'
-import { juteRequests, juteValues } from '../../support/zookeeper/jute-values.js'
-import { foreignCbor } from '../../unit/model/codec/foreign-cbor.js'
-import { decodeTxn, encodeTxn } from '../../unit/model/codec/txn-bytes.js'
-import { authDecoders } from './auth-decoders.js'
-import { backupDecoders } from './backup-decoders.js'
-import type { Decoder } from './decoder.js'
-import { joinDecoders } from './join-decoders.js'
-import { memberDecoders } from './member-decoders.js'
+} from '../../../lib/storage/level/tree/checkpoint-record.ts'
+import { decodeTreeEntry, encodeTreeEntry } from '../../../lib/storage/level/tree/tree-entry.ts'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import { translate } from '../../../lib/zookeeper/jute/translate.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
+import { SecretExchange } from '../../../transports/tcp/secret-exchange.ts'
+import { SharedSecret } from '../../../transports/tcp/shared-secret.ts'
+import * as arbitrary from '../../support/arbitraries.ts'
+import { juteRequests, juteValues } from '../../support/zookeeper/jute-values.ts'
+import { foreignCbor } from '../../unit/model/codec/foreign-cbor.ts'
+import { decodeTxn, encodeTxn } from '../../unit/model/codec/txn-bytes.ts'
+import { authDecoders } from './auth-decoders.ts'
+import { backupDecoders } from './backup-decoders.ts'
+import type { Decoder } from './decoder.ts'
+import { joinDecoders } from './join-decoders.ts'
+import { memberDecoders } from './member-decoders.ts'
 
 function row<T>(decoder: Decoder<T>): Decoder {
   return decoder as unknown as Decoder

@@ -1,13 +1,13 @@
 /** Inputs that the fuzz test has found. Each was accepted, or cost too much. Each must end with its decoder's error. */
 import { expect } from 'chai'
-import { crc32 } from '../../../lib/model/codec/checksum.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/directory/identity.js'
-import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.js'
-import { readManifest } from '../../../lib/storage/level/leveldb/manifest.js'
-import { uncompress } from '../../../lib/storage/level/leveldb/snappy.js'
-import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.js'
-import { decoders } from './decoders.js'
+import { crc32 } from '../../../lib/model/codec/checksum.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/directory/identity.ts'
+import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.ts'
+import { readManifest } from '../../../lib/storage/level/leveldb/manifest.ts'
+import { uncompress } from '../../../lib/storage/level/leveldb/snappy.ts'
+import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.ts'
+import { decoders } from './decoders.ts'
 
 const found: readonly (readonly [what: string, decoder: string, hex: string])[] = [
   ['a file that begins like UTF-32 was refused without a code', 'PEM', '000000042d424547494e20'],

@@ -10,9 +10,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { FaultRandom } from '../fault-random.js'
-import type { Decoder } from './decoder.js'
-import { Mutator } from './mutator.js'
+import { FaultRandom } from '../fault-random.ts'
+import type { Decoder } from './decoder.ts'
+import { Mutator } from './mutator.ts'
 
 const CALL_MS_MAX = 10
 /** A call that takes longer is measured again. */

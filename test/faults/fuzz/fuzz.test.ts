@@ -1,10 +1,10 @@
 /** A short run of every decoder, and mutant decoders that the run must detect. `npm run suite -- fuzz` runs longer. */
 import { expect } from 'chai'
-import { CborReader } from '../../../lib/model/codec/cbor-reader.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Decoder } from './decoder.js'
-import { codes, decoders } from './decoders.js'
-import { fuzz } from './fuzz-run.js'
+import { CborReader } from '../../../lib/model/codec/cbor-reader.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import type { Decoder } from './decoder.ts'
+import { codes, decoders } from './decoders.ts'
+import { fuzz } from './fuzz-run.ts'
 
 const malformed = (): never => {
   throw new ZooKeeperError('PROTOCOL_ERROR', 'malformed')

@@ -1,10 +1,10 @@
 /** The decoders of join requests and their responses. */
-import { chooseInitialVoters, initialMemberConfig } from '../../../lib/fleet/join/initial-voters.js'
-import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/fleet/join/message-codec.js'
-import type { JoinRequestBody, JoinResponse } from '../../../lib/host/contracts/join-messages.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import { joiningPeer } from '../../unit/fleet/join/joining-peers.js'
-import type { Decoder } from './decoder.js'
+import { chooseInitialVoters, initialMemberConfig } from '../../../lib/fleet/join/initial-voters.ts'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/fleet/join/message-codec.ts'
+import type { JoinRequestBody, JoinResponse } from '../../../lib/host/contracts/join-messages.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { joiningPeer } from '../../unit/fleet/join/joining-peers.ts'
+import type { Decoder } from './decoder.ts'
 
 const joining = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
 const initialVoters = chooseInitialVoters([joining, joiningPeer(2), joiningPeer(3)], 3)

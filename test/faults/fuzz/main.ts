@@ -7,9 +7,9 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { FROM_SOURCES } from '../../support/children.js'
-import { decoders } from './decoders.js'
-import { fuzz } from './fuzz-run.js'
+import { FROM_SOURCES } from '../../support/children.ts'
+import { decoders } from './decoders.ts'
+import { fuzz } from './fuzz-run.ts'
 
 const { values } = parseArgs({
   options: {

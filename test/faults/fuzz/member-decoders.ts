@@ -1,14 +1,14 @@
 /** The readers of member lists. A request that they accept must give a list that every replica can read back. */
 import assert from 'node:assert/strict'
-import { hasCode } from '../../../lib/model/errors.js'
-import { changedMembers, memberChangeErrors } from '../../../lib/model/members/changed-members.js'
-import { isDynamicConfig, type MemberChange } from '../../../lib/model/members/member-list.js'
-import { memberLines, readConfigText } from '../../../lib/model/members/server-lines.js'
-import { memberChange } from '../../../lib/zookeeper/jute/extensions.js'
-import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import { changeOf, recordOf } from '../../../lib/zookeeper/jute/reconfig-text.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import type { Decoder } from './decoder.js'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { changedMembers, memberChangeErrors } from '../../../lib/model/members/changed-members.ts'
+import { isDynamicConfig, type MemberChange } from '../../../lib/model/members/member-list.ts'
+import { memberLines, readConfigText } from '../../../lib/model/members/server-lines.ts'
+import { memberChange } from '../../../lib/zookeeper/jute/extensions.ts'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import { changeOf, recordOf } from '../../../lib/zookeeper/jute/reconfig-text.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
+import type { Decoder } from './decoder.ts'
 
 const LINES = ['server.1=a:1:2;3', 'server.2=[::1]:1:2:participant;;b:4', 'server.3=memory://c:observer;c:5;6']
 const WHOLE = [...LINES, 'group.1=1:2', 'weight.1=3', 'version=1a'].join('\n')

@@ -4,7 +4,7 @@
  * - An input is valid until the next one is requested.
  * - Checksums are corrected in three of four inputs (`repair`). Otherwise nothing behind a checksum would be reached.
  */
-import type { FaultRandom } from '../fault-random.js'
+import type { FaultRandom } from '../fault-random.ts'
 
 const INPUT_BYTES_MAX = 96 * 1024
 

@@ -5,7 +5,7 @@
  * - The process stays in the test's session, so that the kernel shares the processors among both by their priorities.
  * - It is killed when the test exits, even if it is suspended.
  */
-import { RunningProgram } from '../../support/running-program.js'
+import { RunningProgram } from '../../support/running-program.ts'
 
 /** The deadline of a wait for members. On a busy machine, starting a process alone takes seconds. */
 export const WAIT_MS = 90_000

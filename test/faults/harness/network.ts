@@ -2,8 +2,8 @@
  * How the member processes of a test reach each other. `loopback` has no faults.
  * The networks of test/faults/network can be partitioned. One uses network namespaces, the other a proxy.
  */
-import type { TcpOptions } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
+import type { TcpOptions } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
 
 /** From the first member to the second only. */
 export type Direction = readonly [from: number, to: number]

@@ -3,7 +3,7 @@
  * restarted hundreds of times, and compiling the library at each start would take two thirds of its CPU time.
  */
 import { fileURLToPath } from 'node:url'
-import { bundled } from '../../support/children.js'
+import { bundled } from '../../support/children.ts'
 
 /** @param plan what the program gets as `plan` from parent.mjs */
 export function nodeCommand(program: URL, plan: object, flags: readonly string[] = []): string[] {

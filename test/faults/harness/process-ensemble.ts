@@ -1,11 +1,11 @@
 /** The members of one ensemble: processes of one program on one network, each with its data in a folder of its own. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { TcpOptions } from '../../../transports/tcp/index.js'
-import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { type AnyOrders, MemberProcess, type ProcessOptions } from './member-process.js'
-import type { Network } from './network.js'
-import { nodeCommand } from './node-command.js'
+import type { TcpOptions } from '../../../transports/tcp/index.ts'
+import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
+import { type AnyOrders, MemberProcess, type ProcessOptions } from './member-process.ts'
+import type { Network } from './network.ts'
+import { nodeCommand } from './node-command.ts'
 
 /** What the plan of every member has. */
 export interface BasePlan {

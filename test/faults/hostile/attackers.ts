@@ -5,9 +5,9 @@
  * The process reports the count at each ten thousand connections.
  */
 import { setPriority } from 'node:os'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 import { plan, report, takeOrders } from '../harness/parent.mjs'
-import { type Attack, Attacker, attacks } from './attacks.js'
+import { type Attack, Attacker, attacks } from './attacks.ts'
 
 const AT_ONCE = 48
 const STEP = 10_000

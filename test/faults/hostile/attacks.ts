@@ -3,11 +3,11 @@
  * end. An attack waits for the server no longer than it must, but some stay until the server closes the connection.
  */
 import { connect, type Socket } from 'node:net'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
 
 export interface Attack {
   readonly name: string

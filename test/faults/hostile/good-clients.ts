@@ -5,12 +5,12 @@
  * - Only one client has a request in flight, so the time that its answer waited for a processor is known.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import type { Jute } from '../../../lib/zookeeper/jute/schema.js'
-import { WireClient } from '../../support/zookeeper/wire-client.js'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import type { Jute } from '../../../lib/zookeeper/jute/schema.ts'
+import { WireClient } from '../../support/zookeeper/wire-client.ts'
 import { plan, takeOrders } from '../harness/parent.mjs'
-import { ProcessorWait } from './processor-wait.js'
+import { ProcessorWait } from './processor-wait.ts'
 
 /** The measurements since the last report. */
 export interface Report {

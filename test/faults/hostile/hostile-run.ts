@@ -7,12 +7,12 @@
  * that the others leave; attackers.ts has the reason.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { word } from '../../support/zookeeper/wire-client.js'
-import { type AnyOrders, MemberProcess } from '../harness/member-process.js'
-import { nodeCommand } from '../harness/node-command.js'
-import type { AttackerOrders } from './attackers.js'
-import type { ClientOrders, Report } from './good-clients.js'
-import type { Memory, ServerOrders } from './server.js'
+import { word } from '../../support/zookeeper/wire-client.ts'
+import { type AnyOrders, MemberProcess } from '../harness/member-process.ts'
+import { nodeCommand } from '../harness/node-command.ts'
+import type { AttackerOrders } from './attackers.ts'
+import type { ClientOrders, Report } from './good-clients.ts'
+import type { Memory, ServerOrders } from './server.ts'
 
 export interface HostileOptions {
   readonly connections: number

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { attacks } from './attacks.js'
-import { runHostile } from './hostile-run.js'
+import { attacks } from './attacks.ts'
+import { runHostile } from './hostile-run.ts'
 
 describe('hostile connections', () => {
   it('end by themselves and leak no memory, while well-behaved clients are served (R2)', async function () {

@@ -7,9 +7,9 @@
  * - `--pace 0` removes the server's limit on connections a second, so that it handles every attack.
  */
 import { parseArgs } from 'node:util'
-import type { Report } from './good-clients.js'
-import { runHostile } from './hostile-run.js'
-import type { Memory } from './server.js'
+import type { Report } from './good-clients.ts'
+import { runHostile } from './hostile-run.ts'
+import type { Memory } from './server.ts'
 
 const { values } = parseArgs({
   options: {

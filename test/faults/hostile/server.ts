@@ -3,7 +3,7 @@
  * Its plan has the limit on connections a second.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Peer } from '../../../lib/index.js'
+import { Peer } from '../../../lib/index.ts'
 import { plan, takeOrders } from '../harness/parent.mjs'
 
 export interface Memory {

@@ -1,9 +1,9 @@
 /** A member of `start()` whose shared map fills the application's heap, while the heap of its peer has room. */
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 /** Each value of 50 kB takes 200 kB when it is decoded. */
 const MEMBER = `

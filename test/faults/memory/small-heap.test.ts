@@ -1,10 +1,10 @@
 /** Members of `start()` with a store and a heap of 64 MiB, as in a small container. */
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+import { root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 describe('members with a heap of 64 MiB', function () {
   this.timeout(300_000)

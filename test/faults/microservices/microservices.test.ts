@@ -3,12 +3,12 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { freePorts } from '../../support/free-ports.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
-import { PYTHON } from '../../zookeeper/interop/services.js'
-import { EXAMPLE, Processes } from './processes.js'
-import { Shop, steps } from './shop.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
+import { PYTHON } from '../../zookeeper/interop/services.ts'
+import { EXAMPLE, Processes } from './processes.ts'
+import { Shop, steps } from './shop.ts'
 
 describe('a gateway, an order service and a worker', function () {
   this.timeout(120_000)

@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { builtFile, root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { eventually } from '../../support/until.js'
-import type { Platform, Service } from './shop.js'
+import { builtFile, root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { eventually } from '../../support/until.ts'
+import type { Platform, Service } from './shop.ts'
 
 export const EXAMPLE = join(root, 'examples/microservices')
 

@@ -7,7 +7,7 @@ import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect } from 'chai'
-import { eventually } from '../../support/until.js'
+import { eventually } from '../../support/until.ts'
 
 export const services = ['gateway', 'orders', 'worker'] as const
 export type Service = (typeof services)[number]

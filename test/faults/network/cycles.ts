@@ -4,15 +4,15 @@
  * - Without a majority it lasts for a random time only.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import type { Cluster, MemberNumber } from '../crash/cluster.js'
-import type { Mutant } from '../crash/mutants.js'
-import { startMissing } from '../crash/settled.js'
-import type { FaultRandom } from '../fault-random.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import type { Network } from '../harness/network.js'
-import type { ProxyNetwork, Shaping } from './proxy.js'
-import { partition, shapes } from './shapes.js'
+import { until } from '../../support/until.ts'
+import type { Cluster, MemberNumber } from '../crash/cluster.ts'
+import type { Mutant } from '../crash/mutants.ts'
+import { startMissing } from '../crash/settled.ts'
+import type { FaultRandom } from '../fault-random.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import type { Network } from '../harness/network.ts'
+import type { ProxyNetwork, Shaping } from './proxy.ts'
+import { partition, shapes } from './shapes.ts'
 
 const phaseKinds = ['kill', 'partition', 'link', 'pause'] as const
 export type PhaseKind = (typeof phaseKinds)[number]

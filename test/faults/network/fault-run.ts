@@ -6,18 +6,18 @@
  * - At the end the disks are read, and all reports of the clients are checked (../crash/verify.ts).
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import { checkAnswers } from '../crash/answers.js'
-import { Cluster, type MemberNumber } from '../crash/cluster.js'
-import { Ledger } from '../crash/ledger.js'
-import type { Mutant } from '../crash/mutants.js'
-import { type Pace, TICK_MS } from '../crash/protocol.js'
-import { checkLive, startMissing } from '../crash/settled.js'
-import { verifyDisks } from '../crash/verify.js'
-import { FaultRandom } from '../fault-random.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import type { Network } from '../harness/network.js'
-import { inflict, type PhaseKind, whoServes } from './cycles.js'
+import { until } from '../../support/until.ts'
+import { checkAnswers } from '../crash/answers.ts'
+import { Cluster, type MemberNumber } from '../crash/cluster.ts'
+import { Ledger } from '../crash/ledger.ts'
+import type { Mutant } from '../crash/mutants.ts'
+import { type Pace, TICK_MS } from '../crash/protocol.ts'
+import { checkLive, startMissing } from '../crash/settled.ts'
+import { verifyDisks } from '../crash/verify.ts'
+import { FaultRandom } from '../fault-random.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import type { Network } from '../harness/network.ts'
+import { inflict, type PhaseKind, whoServes } from './cycles.ts'
 
 export interface PhaseOptions {
   readonly kind: PhaseKind

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { runPhase } from './fault-run.js'
-import { proxied } from './proxy.js'
+import { runPhase } from './fault-run.ts'
+import { proxied } from './proxy.ts'
 
 describe('processes behind a network that fails', () => {
   it('Z24, C8: serve again without an isolated leader, which gives no commit and no confirmed read any more', async function () {

@@ -7,14 +7,14 @@
  * Partitions run in network namespaces. Where these are not permitted, or with --proxy, they run through the proxy.
  */
 import { parseArgs } from 'node:util'
-import { type Mutant, mutants } from '../crash/mutants.js'
-import { loopback } from '../harness/network.js'
-import type { PhaseKind } from './cycles.js'
-import { type PhaseOptions, type PhaseResult, runPhase } from './fault-run.js'
-import { changeMembers } from './members-change.js'
-import { insideNamespaces, namespaces, namespacesMissing, prepareInside, runInside } from './namespaces.js'
-import { proxied } from './proxy.js'
-import { report } from './report.js'
+import { type Mutant, mutants } from '../crash/mutants.ts'
+import { loopback } from '../harness/network.ts'
+import type { PhaseKind } from './cycles.ts'
+import { type PhaseOptions, type PhaseResult, runPhase } from './fault-run.ts'
+import { changeMembers } from './members-change.ts'
+import { insideNamespaces, namespaces, namespacesMissing, prepareInside, runInside } from './namespaces.ts'
+import { proxied } from './proxy.ts'
+import { report } from './report.ts'
 
 const { values } = parseArgs({
   options: {

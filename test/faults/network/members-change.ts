@@ -7,16 +7,16 @@
  * As in fault-run.ts, the answers are checked, and the disks at the end.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import { checkAnswers } from '../crash/answers.js'
-import { Cluster, type MemberNumber } from '../crash/cluster.js'
-import { Ledger } from '../crash/ledger.js'
-import { checkLive, progress } from '../crash/settled.js'
-import { verifyDisks } from '../crash/verify.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import { loopback } from '../harness/network.js'
-import { whoServes } from './cycles.js'
-import { LEADER_WITHIN_MS } from './fault-run.js'
+import { until } from '../../support/until.ts'
+import { checkAnswers } from '../crash/answers.ts'
+import { Cluster, type MemberNumber } from '../crash/cluster.ts'
+import { Ledger } from '../crash/ledger.ts'
+import { checkLive, progress } from '../crash/settled.ts'
+import { verifyDisks } from '../crash/verify.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import { loopback } from '../harness/network.ts'
+import { whoServes } from './cycles.ts'
+import { LEADER_WITHIN_MS } from './fault-run.ts'
 
 const PACE = { burstPauseMs: 100, sessionTimeoutMs: 3000, observe: true }
 const OLD = [1, 2, 3]

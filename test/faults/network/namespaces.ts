@@ -7,7 +7,7 @@
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { promisify } from 'node:util'
-import type { Direction, Network } from '../harness/network.js'
+import type { Direction, Network } from '../harness/network.ts'
 
 const PORT = 2888
 const UNUSED_MAC = '02:00:00:00:ff:ff'

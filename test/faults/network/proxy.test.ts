@@ -1,12 +1,12 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { frameHeader } from '../../../lib/platform/transport/frame.js'
-import { encodeHello } from '../../../lib/platform/transport/handshake.js'
-import { until } from '../../support/until.js'
-import { FaultRandom } from '../fault-random.js'
-import { type ProxyNetwork, proxied } from './proxy.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { frameHeader } from '../../../lib/platform/transport/frame.ts'
+import { encodeHello } from '../../../lib/platform/transport/handshake.ts'
+import { until } from '../../support/until.ts'
+import { FaultRandom } from '../fault-random.ts'
+import { type ProxyNetwork, proxied } from './proxy.ts'
 
 describe('proxy', () => {
   let network: ProxyNetwork

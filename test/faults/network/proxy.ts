@@ -6,10 +6,10 @@
  * - After the cut, a connection continues or is reset at random, because real networks do both.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { decodeHello } from '../../../lib/platform/transport/handshake.js'
-import { freePorts } from '../../support/free-ports.js'
-import type { FaultRandom } from '../fault-random.js'
-import type { Direction, Network } from '../harness/network.js'
+import { decodeHello } from '../../../lib/platform/transport/handshake.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import type { FaultRandom } from '../fault-random.ts'
+import type { Direction, Network } from '../harness/network.ts'
 
 /** How a direction treats its bytes. */
 export interface Shaping {

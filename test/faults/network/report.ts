@@ -2,7 +2,7 @@
  * The table at the end of a fault test. For each kind of cycle it has the time without acknowledged writes and without
  * a leader, and what became of the writes.
  */
-import type { CycleResult, PhaseResult } from './fault-run.js'
+import type { CycleResult, PhaseResult } from './fault-run.ts'
 
 export function report(results: readonly PhaseResult[]): string {
   const cycles = results.flatMap(({ cycles }) => cycles)

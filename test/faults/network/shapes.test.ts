@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { FaultRandom } from '../fault-random.js'
-import { partition, shapes } from './shapes.js'
+import { FaultRandom } from '../fault-random.ts'
+import { partition, shapes } from './shapes.ts'
 
 describe('shapes of partitions', () => {
   for (const count of [3, 5]) {

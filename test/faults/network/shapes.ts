@@ -2,8 +2,8 @@
  * The five shapes of a partition, as the directions in which nothing passes.
  * Pure functions: the members, the leader and the random numbers are arguments.
  */
-import type { FaultRandom } from '../fault-random.js'
-import type { Direction } from '../harness/network.js'
+import type { FaultRandom } from '../fault-random.ts'
+import type { Direction } from '../harness/network.ts'
 
 export const shapes = ['leader isolated', 'minority', 'one way', 'bridge node', 'no majority'] as const
 export type Shape = (typeof shapes)[number]

@@ -1,8 +1,8 @@
 /** A client as a service uses it: it holds a lock, watches a znode and writes. It counts what it loses. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Client } from '../../../lib/index.js'
-import type { Lease, Lock } from '../../../lib/recipes/index.js'
-import { machineNow } from './writer.js'
+import type { Client } from '../../../lib/index.ts'
+import type { Lease, Lock } from '../../../lib/recipes/index.ts'
+import { machineNow } from './writer.ts'
 
 const RETRY_MS = 20
 

@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { FaultRandom } from '../fault-random.js'
-import { between, type Direction } from '../harness/network.js'
-import type { ProxyNetwork } from '../network/proxy.js'
-import type { Ensemble, Member } from './ensemble.js'
+import type { FaultRandom } from '../fault-random.ts'
+import { between, type Direction } from '../harness/network.ts'
+import type { ProxyNetwork } from '../network/proxy.ts'
+import type { Ensemble, Member } from './ensemble.ts'
 
 type Cure = () => Promise<unknown>
 export type Fault = (victim: Member, ensemble: Ensemble, random: FaultRandom) => Promise<Cure>

@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
-import type { Ensemble, Member } from './ensemble.js'
-import type { Written } from './writer.js'
+import type { Ensemble, Member } from './ensemble.ts'
+import type { Written } from './writer.ts'
 
 export class LoadCheck {
   readonly #ensemble: Ensemble

@@ -3,12 +3,12 @@
  * It throws for what must hold on any machine. verdict.ts judges the figures that it returns.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../support/until.js'
-import { WAIT_MS } from '../harness/member-process.js'
-import type { Ensemble, Member, Setting } from './ensemble.js'
-import { LoadCheck } from './load-check.js'
-import type { Row } from './rows.js'
-import { machineNow } from './writer.js'
+import { until } from '../../support/until.ts'
+import { WAIT_MS } from '../harness/member-process.ts'
+import type { Ensemble, Member, Setting } from './ensemble.ts'
+import { LoadCheck } from './load-check.ts'
+import type { Row } from './rows.ts'
+import { machineNow } from './writer.ts'
 
 /** Longer than `syncLimitTicks` and the session timeout, by more than a tick. */
 const LIMITS_MS = 13_000

@@ -1,5 +1,5 @@
 /** The load of an ensemble: a client that writes at a fixed rate, whether its earlier writes are answered or not. */
-import type { Client } from '../../../lib/index.js'
+import type { Client } from '../../../lib/index.ts'
 
 const EVERY_MS = 10
 

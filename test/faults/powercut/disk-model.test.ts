@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { FaultRandom } from '../fault-random.js'
-import { type DataMode, DiskModel, type NameMode } from './disk-model.js'
-import type { Operation } from './trace.js'
+import { FaultRandom } from '../fault-random.ts'
+import { type DataMode, DiskModel, type NameMode } from './disk-model.ts'
+import type { Operation } from './trace.ts'
 
 /** Gives each call its times: it begins at its number and returns half a unit later. */
 function recorded(...calls: readonly Record<string, unknown>[]): Operation[] {

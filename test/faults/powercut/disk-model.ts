@@ -7,8 +7,8 @@
  * Sources: IEEE Std 1003.1 fsync; Pillai and others, "All file systems are not created equal" (OSDI 2014).
  */
 import path from 'node:path'
-import type { FaultRandom } from '../fault-random.js'
-import type { Operation } from './trace.js'
+import type { FaultRandom } from '../fault-random.ts'
+import type { Operation } from './trace.ts'
 
 /**
  * Which of the names that were changed after the last sync of their directory are kept:

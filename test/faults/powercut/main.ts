@@ -6,9 +6,9 @@
  * Without strace (Debian: apt-get install strace) it cannot record. It says so and exits with code 0.
  */
 import { parseArgs } from 'node:util'
-import { type Mutant, mutants } from './mutants.js'
-import { runPowerCutTest } from './powercut-run.js'
-import { cannotRecord } from './trace.js'
+import { type Mutant, mutants } from './mutants.ts'
+import { runPowerCutTest } from './powercut-run.ts'
+import { cannotRecord } from './trace.ts'
 
 const { values } = parseArgs({
   options: { cuts: { type: 'string', default: '500' }, seed: { type: 'string' }, mutant: { type: 'string' } },

@@ -9,10 +9,10 @@
  * They replace LevelDB's own calls, so the store needs no switch for them.
  */
 import { Level } from 'level'
-import { decodeGroup } from '../../../lib/model/codec/record.js'
-import { WriteAheadNames } from '../../../lib/storage/level/leveldb/write-ahead-names.js'
-import { WriteAheadPadding } from '../../../lib/storage/level/leveldb/write-ahead-padding.js'
-import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
+import { decodeGroup } from '../../../lib/model/codec/record.ts'
+import { WriteAheadNames } from '../../../lib/storage/level/leveldb/write-ahead-names.ts'
+import { WriteAheadPadding } from '../../../lib/storage/level/leveldb/write-ahead-padding.ts'
+import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.ts'
 
 export const mutants = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync', 'plain-compaction'] as const
 export type Mutant = (typeof mutants)[number]

@@ -2,9 +2,9 @@
  * Generates from a seed what the workload does: every call of Storage, in an order in which Zab could make them.
  * Appends come in groups of all sizes. Some are large, so that LevelDB often starts new files.
  */
-import { isAfter, sameZxid, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import type { FaultRandom } from '../fault-random.js'
-import { after, lastOf, type NodeChange, type Step, type Turn, type World } from './world.js'
+import { isAfter, sameZxid, type Zxid, zxid } from '../../../lib/model/zxid.ts'
+import type { FaultRandom } from '../fault-random.ts'
+import { after, lastOf, type NodeChange, type Step, type Turn, type World } from './world.ts'
 
 const PATHS = 60
 

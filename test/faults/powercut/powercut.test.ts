@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { runPowerCutTest } from './powercut-run.js'
-import { cannotRecord } from './trace.js'
+import { runPowerCutTest } from './powercut-run.ts'
+import { cannotRecord } from './trace.ts'
 
 describe('power cut', () => {
   before(function () {

@@ -7,7 +7,7 @@ import { closeSync, constants, existsSync, linkSync, openSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Level } from 'level'
-import { Database } from '../../../lib/storage/level/leveldb/database.js'
+import { Database } from '../../../lib/storage/level/leveldb/database.ts'
 
 const HOLD_MS = 100
 let holds = 0

@@ -3,14 +3,14 @@
  * An allowed state has everything acknowledged. Of each step in progress at the cut, it has all or nothing.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { recordOf } from '../../../lib/model/codec/record.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { formatZxid, isAfter, sameZxid } from '../../../lib/model/zxid.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import type { Recovered } from '../../../lib/storage/storage.js'
-import { history, plainZnode, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.js'
-import { STORE } from './store-options.js'
-import { isPlaceInLog, lastOf, recordsBehind, type World } from './world.js'
+import { recordOf } from '../../../lib/model/codec/record.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { formatZxid, isAfter, sameZxid } from '../../../lib/model/zxid.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import type { Recovered } from '../../../lib/storage/storage.ts'
+import { history, plainZnode, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.ts'
+import { STORE } from './store-options.ts'
+import { isPlaceInLog, lastOf, recordsBehind, type World } from './world.ts'
 
 export type Verdict =
   | { readonly kind: 'found'; readonly world: World }

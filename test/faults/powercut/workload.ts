@@ -6,15 +6,15 @@
  * Arguments: the plan (JSON), the data directory, the file of acknowledgements, a named pipe.
  */
 import { openSync, readFileSync, writeSync } from 'node:fs'
-import { SnapshotChunkWriter } from '../../../lib/model/codec/snapshot-chunk.js'
-import { encodeZnode } from '../../../lib/model/codec/tree-codec.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { digestOf, znode } from '../../../lib/testing/compliance/storage-values.js'
-import { applyMutant, type Mutant } from './mutants.js'
-import { slowCompactions } from './slow-compactions.js'
-import { STORE } from './store-options.js'
-import { changesOf, installedNodes, proposalsOf, type Step, type Turn } from './world.js'
+import { SnapshotChunkWriter } from '../../../lib/model/codec/snapshot-chunk.ts'
+import { encodeZnode } from '../../../lib/model/codec/tree-codec.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { digestOf, znode } from '../../../lib/testing/compliance/storage-values.ts'
+import { applyMutant, type Mutant } from './mutants.ts'
+import { slowCompactions } from './slow-compactions.ts'
+import { STORE } from './store-options.ts'
+import { changesOf, installedNodes, proposalsOf, type Step, type Turn } from './world.ts'
 
 export interface WorkloadPlan {
   readonly turns: readonly Turn[]

@@ -2,13 +2,13 @@
  * The model that images are compared with: what a store must hold after a sequence of steps.
  * Contents are derived from zxids and numbers, so a step is small enough to be saved. A world is immutable.
  */
-import { recordOf } from '../../../lib/model/codec/record.js'
-import type { SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
-import type { Znode } from '../../../lib/model/tree/znode.js'
-import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { changes, digestOf, proposal, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.js'
+import { recordOf } from '../../../lib/model/codec/record.ts'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.ts'
+import type { Znode } from '../../../lib/model/tree/znode.ts'
+import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { changes, digestOf, proposal, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.ts'
 
 /** A znode of the tree: its number and size, or undefined if it is deleted. */
 export type NodeChange = readonly [path: string, made: { readonly n: number; readonly bytes: number } | null]

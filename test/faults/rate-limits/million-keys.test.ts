@@ -1,10 +1,10 @@
 /** A million keys of the throttler in real members with a heap of 256 MiB. It prints its figures. Needs a build. */
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const PROGRAM = fileURLToPath(new URL('throttled.mjs', import.meta.url))
 const KEYS = 1_000_000

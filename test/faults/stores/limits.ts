@@ -1,10 +1,10 @@
 /** Fleets of `start()` on a bucket that takes one write a second for each key. They run on real time. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect } from 'chai'
-import type * as Vivarium from '../../../lib/index.js'
-import { builtFile } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
+import type * as Vivarium from '../../../lib/index.ts'
+import { builtFile } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.ts'
 
 /** The least that the manual allows under such a limit, because new instances compete with the renewals. */
 const LEASE_MS = 20_000

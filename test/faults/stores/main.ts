@@ -5,9 +5,9 @@
  */
 import { fileURLToPath } from 'node:url'
 import Mocha from 'mocha'
-import { minioMissing } from '../../support/stores/minio.js'
-import { kubernetesMissing } from '../fleet/kubernetes/control-plane.js'
-import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.js'
+import { minioMissing } from '../../support/stores/minio.ts'
+import { kubernetesMissing } from '../fleet/kubernetes/control-plane.ts'
+import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.ts'
 
 const reasonsToSkip = {
   s3: minioMissing,

@@ -1,7 +1,7 @@
 /** The admin page while PostgreSQL is down. test/integration/admin/store-outage.test.ts has the other stores. */
-import { expectClearOutcomes } from '../../support/peers/admin-outage.js'
-import { cleanUp, later } from '../../support/peers/admin-site.js'
-import { PostgresServer } from './postgres-server.js'
+import { expectClearOutcomes } from '../../support/peers/admin-outage.ts'
+import { cleanUp, later } from '../../support/peers/admin-site.ts'
+import { PostgresServer } from './postgres-server.ts'
 
 const outages: Record<string, (server: PostgresServer, isDown: boolean) => unknown> = {
   'has crashed': (server, isDown) => (isDown ? server.crash() : server.resume()),

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { vivarium } from '../../support/command-line.js'
-import { freePorts } from '../../support/free-ports.js'
-import { OF_READER, RunningProgram } from '../../support/running-program.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { PASSWORD, PostgresServer } from './postgres-server.js'
+import { builtFile } from '../../support/built.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { OF_READER, RunningProgram } from '../../support/running-program.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { PASSWORD, PostgresServer } from './postgres-server.ts'
 
 const MEMBER = fileURLToPath(new URL('postgres-member.mjs', import.meta.url))
 const SECRET = { VIVARIUM_SECRET: 'the secret of a fleet on PostgreSQL' }

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { chownSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePorts } from '../../support/free-ports.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 /** Of every role. */
 export const PASSWORD = 'Sesame4Ali'

@@ -1,10 +1,10 @@
 /** The built package with a store, as an application uses it. */
 import { randomBytes } from 'node:crypto'
 import { expect } from 'chai'
-import type * as Vivarium from '../../../lib/index.js'
-import type { Store } from '../../../lib/store/index.js'
-import type * as Tcp from '../../../transports/tcp/index.js'
-import { builtFile } from '../../support/built.js'
+import type * as Vivarium from '../../../lib/index.ts'
+import type { Store } from '../../../lib/store/index.ts'
+import type * as Tcp from '../../../transports/tcp/index.ts'
+import { builtFile } from '../../support/built.ts'
 
 const ZNODE_BYTES = 900_000
 

@@ -11,17 +11,17 @@ import {
   PutObjectCommand,
 } from '@aws-sdk/client-s3'
 import { expect } from 'chai'
-import { systemClock } from '../../../lib/platform/clock.js'
-import { EncryptedStore } from '../../../lib/store/encrypted-store.js'
-import { openStore, type Store } from '../../../lib/store/index.js'
-import { storeChecks } from '../../../lib/testing/compliance/index.js'
-import { expectMove, expectSeed } from '../../components/store/moved-store.js'
-import { refused, rejectionOf } from '../../support/refusal.js'
-import { runChecks } from '../../support/run-checks.js'
-import { expectNoLoss } from '../../support/stores/killed-writers.js'
-import { type Minio, startMinio } from '../../support/stores/minio.js'
-import { eventually } from '../../support/until.js'
-import { expectRestart } from './restart.js'
+import { systemClock } from '../../../lib/platform/clock.ts'
+import { EncryptedStore } from '../../../lib/store/encrypted-store.ts'
+import { openStore, type Store } from '../../../lib/store/index.ts'
+import { storeChecks } from '../../../lib/testing/compliance/index.ts'
+import { expectMove, expectSeed } from '../../components/store/moved-store.ts'
+import { refused, rejectionOf } from '../../support/refusal.ts'
+import { runChecks } from '../../support/run-checks.ts'
+import { expectNoLoss } from '../../support/stores/killed-writers.ts'
+import { type Minio, startMinio } from '../../support/stores/minio.ts'
+import { eventually } from '../../support/until.ts'
+import { expectRestart } from './restart.ts'
 
 const { signal } = new AbortController()
 const DATA = Buffer.from('data')

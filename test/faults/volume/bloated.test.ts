@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { hasCommit, RELEASE_0_7 } from '../../release/upgrade/releases.js'
-import { FROM_SOURCES } from '../../support/children.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { inNamespace, mountsMissing } from '../disk-errors/disk-error-run.js'
+import { hasCommit, RELEASE_0_7 } from '../../release/upgrade/releases.ts'
+import { FROM_SOURCES } from '../../support/children.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { inNamespace, mountsMissing } from '../disk-errors/disk-error-run.ts'
 
 describe('a directory with which release 0.7 has filled its volume @long', () => {
   it('shrinks by itself with one thread in the pool, and takes writes again', function () {

@@ -6,11 +6,11 @@ import { randomBytes } from 'node:crypto'
 import { statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { buildRelease, RELEASE_0_7 } from '../../release/upgrade/releases.js'
-import { folderBytes } from '../../support/peers/folder-bytes.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { Peer } from '../../../lib/index.ts'
+import { buildRelease, RELEASE_0_7 } from '../../release/upgrade/releases.ts'
+import { folderBytes } from '../../support/peers/folder-bytes.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 const MIB = 2 ** 20
 const place = process.argv[2]!

@@ -11,13 +11,13 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { op, Peer } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { folderBytes } from '../../support/peers/folder-bytes.js'
-import { levelStorage } from '../../support/peers/storages.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { op, Peer } from '../../../lib/index.ts'
+import { Queue } from '../../../lib/recipes/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { folderBytes } from '../../support/peers/folder-bytes.ts'
+import { levelStorage } from '../../support/peers/storages.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 const { values } = parseArgs({
   options: {
@@ -148,4 +148,4 @@ if (usualLogMib > LOG_MIB_MAX / divide) violations.push(`log/ usually has ${usua
 for (const violation of violations) console.log(`VIOLATION: ${violation}`)
 if (violations.length === 0) console.log(`passed: nothing grows with age; ${snapshots} snapshots`)
 else process.exitCode = 1
-await import('./slow-readers.js')
+await import('./slow-readers.ts')

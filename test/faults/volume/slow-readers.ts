@@ -7,14 +7,14 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
-import { applyTxn } from '../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../lib/core/replica.js'
-import { Peer } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { folderBytes } from '../../support/peers/folder-bytes.js'
-import { levelStorage } from '../../support/peers/storages.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { applyTxn } from '../../../lib/core/operations/apply-txn.ts'
+import { Replica } from '../../../lib/core/replica.ts'
+import { Peer } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { folderBytes } from '../../support/peers/folder-bytes.ts'
+import { levelStorage } from '../../support/peers/storages.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 const ROUNDS = 40
 const JOBS = 12

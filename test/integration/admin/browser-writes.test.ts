@@ -1,16 +1,16 @@
 /** The admin page in Chromium when its requests are slow or fail, and when data change behind it. Needs a build. */
 import { expect } from 'chai'
 import { BehaviorSubject } from 'rxjs'
-import { type Client, json, op, Peer, settings, sharedMap, text } from '../../../lib/index.js'
-import { Lock, Queue, Schedule } from '../../../lib/recipes/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { Browser, installedBrowser } from '../../support/browser.js'
-import type { Page } from '../../support/browser-page.js'
-import { builtFile } from '../../support/built.js'
-import { cleanUp, later, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { failingStores } from '../../support/stores/outages.js'
+import { type Client, json, op, Peer, settings, sharedMap, text } from '../../../lib/index.ts'
+import { Lock, Queue, Schedule } from '../../../lib/recipes/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { Browser, installedBrowser } from '../../support/browser.ts'
+import type { Page } from '../../support/browser-page.ts'
+import { builtFile } from '../../support/built.ts'
+import { cleanUp, later, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { failingStores } from '../../support/stores/outages.ts'
 
 const textsOf = (selector: string) =>
   `[...document.querySelectorAll(${JSON.stringify(selector)})].map(each => each.textContent)`

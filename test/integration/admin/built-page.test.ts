@@ -2,8 +2,8 @@
 import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { cleanUp, later, listen, openPeers, Site } from '../../support/peers/admin-site.js'
+import { builtFile } from '../../support/built.ts'
+import { cleanUp, later, listen, openPeers, Site } from '../../support/peers/admin-site.ts'
 
 const forms = {
   'ES modules': () => import(pathToFileURL(builtFile('lib', 'monitoring', 'index.js')).href),

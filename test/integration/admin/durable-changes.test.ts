@@ -1,12 +1,12 @@
 /** The admin page and the command say whether the store has their change, and name it if it does not answer. */
 import { expect } from 'chai'
-import { durable, Peer } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, later, openPeers, serve, serversOf } from '../../support/peers/admin-site.js'
-import { eventually } from '../../support/until.js'
+import { durable, Peer } from '../../../lib/index.ts'
+import { Queue } from '../../../lib/recipes/index.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, later, openPeers, serve, serversOf } from '../../support/peers/admin-site.ts'
+import { eventually } from '../../support/until.ts'
 
 describe("an operator's change", function () {
   this.timeout(60_000)

@@ -3,8 +3,8 @@ import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { type Client, digestOf, type Peer, start, text } from '../../../lib/index.js'
-import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.js'
+import { type Client, digestOf, type Peer, start, text } from '../../../lib/index.ts'
+import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.ts'
 import {
   cleanUp,
   later,
@@ -15,7 +15,7 @@ import {
   serve,
   serversOf,
   TOKEN,
-} from '../../support/peers/admin-site.js'
+} from '../../support/peers/admin-site.ts'
 
 // express has no types of its own.
 const express = createRequire(import.meta.url)('express')

@@ -1,10 +1,10 @@
 /** The admin page and `vivarium holders` show the application's own locks, services and problems before a bus. */
 import { hostname } from 'node:os'
 import { expect } from 'chai'
-import { type Client, connect, digestOf, json, op, READ_ACL_UNSAFE } from '../../../lib/index.js'
-import { Bus, Group, Lock, Queue } from '../../../lib/recipes/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, later, openPeers, type Site, serve, serversOf } from '../../support/peers/admin-site.js'
+import { type Client, connect, digestOf, json, op, READ_ACL_UNSAFE } from '../../../lib/index.ts'
+import { Bus, Group, Lock, Queue } from '../../../lib/recipes/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, later, openPeers, type Site, serve, serversOf } from '../../support/peers/admin-site.ts'
 
 const [alice, bob] = ['alice', 'bob'].map(name => ({ scheme: 'digest', id: digestOf(`${name}:secret`) }))
 const onlyAlice = [{ ...alice!, perms: 31 }]

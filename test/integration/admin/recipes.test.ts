@@ -1,9 +1,9 @@
 /** How the admin page finds recipes, in large trees and within an ACL, and what it changes in a queue. */
 import { expect } from 'chai'
-import { type Client, digestOf, json, op, type Peer, READ_ACL_UNSAFE } from '../../../lib/index.js'
-import { Group, Queue, RateLimiter } from '../../../lib/recipes/index.js'
-import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.js'
-import { openShop } from './shop.js'
+import { type Client, digestOf, json, op, type Peer, READ_ACL_UNSAFE } from '../../../lib/index.ts'
+import { Group, Queue, RateLimiter } from '../../../lib/recipes/index.ts'
+import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.ts'
+import { openShop } from './shop.ts'
 
 const [alice, bob] = ['alice', 'bob'].map(name => ({ scheme: 'digest', id: digestOf(`${name}:secret`) }))
 const onlyAlice = [{ ...alice!, perms: 31 }]

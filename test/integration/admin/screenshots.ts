@@ -6,11 +6,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { json, type Peer, settings } from '../../../lib/index.js'
-import { Browser, installedBrowser } from '../../support/browser.js'
-import { root } from '../../support/built.js'
-import { cleanUp, openPeers, serve, TOKEN } from '../../support/peers/admin-site.js'
-import { openShop } from './shop.js'
+import { json, type Peer, settings } from '../../../lib/index.ts'
+import { Browser, installedBrowser } from '../../support/browser.ts'
+import { root } from '../../support/built.ts'
+import { cleanUp, openPeers, serve, TOKEN } from '../../support/peers/admin-site.ts'
+import { openShop } from './shop.ts'
 
 const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '75' } } })
 const folder = values.all ?? join(root, 'docs', 'images')

@@ -1,8 +1,8 @@
 /** A small shop that uses every recipe that the admin page shows. The tests and the manual's screenshots share it. */
 import { filter, firstValueFrom } from 'rxjs'
-import { json, type Peer } from '../../../lib/index.js'
-import { Group, Lock, lead, Queue, RateLimiter, Schedule, Semaphore } from '../../../lib/recipes/index.js'
-import { later } from '../../support/peers/admin-site.js'
+import { json, type Peer } from '../../../lib/index.ts'
+import { Group, Lock, lead, Queue, RateLimiter, Schedule, Semaphore } from '../../../lib/recipes/index.ts'
+import { later } from '../../support/peers/admin-site.ts'
 
 export async function openShop(peer: Peer) {
   const zk = await peer.client({ codec: json, sessionTimeoutMs: 40_000 })

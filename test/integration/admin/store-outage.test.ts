@@ -1,9 +1,9 @@
 /** The admin page while the store is down. test/faults/stores/postgres-admin.ts has the same for PostgreSQL. */
 import { expect } from 'chai'
-import { expectClearOutcomes, serveByStore } from '../../support/peers/admin-outage.js'
-import { cleanUp } from '../../support/peers/admin-site.js'
-import { failingStores } from '../../support/stores/outages.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { expectClearOutcomes, serveByStore } from '../../support/peers/admin-outage.ts'
+import { cleanUp } from '../../support/peers/admin-site.ts'
+import { failingStores } from '../../support/stores/outages.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('the admin page while the store is down', function () {
   this.timeout(120_000)

@@ -4,11 +4,11 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE, text } from '../../../lib/index.js'
-import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
-import { root } from '../../support/built.js'
-import { RunningCommand, vivarium } from '../../support/command-line.js'
-import { freePorts } from '../../support/free-ports.js'
+import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE, text } from '../../../lib/index.ts'
+import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.ts'
+import { root } from '../../support/built.ts'
+import { RunningCommand, vivarium } from '../../support/command-line.ts'
+import { freePorts } from '../../support/free-ports.ts'
 import {
   cleanUp,
   later,
@@ -19,7 +19,7 @@ import {
   serversOf,
   TOKEN,
   type View,
-} from '../../support/peers/admin-site.js'
+} from '../../support/peers/admin-site.ts'
 
 const clientPort = { port: 0 }
 const long = { sessionTimeoutMs: 40_000 }

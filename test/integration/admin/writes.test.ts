@@ -1,8 +1,8 @@
 /** The one path of the admin page's changes, at its API: the check, conflicts, and repeated attempts. */
 import { expect } from 'chai'
-import { type Client, digestOf, op, type Peer, settings, text } from '../../../lib/index.js'
-import { adminHandler } from '../../../lib/monitoring/index.js'
-import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.js'
+import { type Client, digestOf, op, type Peer, settings, text } from '../../../lib/index.ts'
+import { adminHandler } from '../../../lib/monitoring/index.ts'
+import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.ts'
 
 describe('a change by the admin page', function () {
   this.timeout(60_000)

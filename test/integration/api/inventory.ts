@@ -2,9 +2,9 @@
  * Every public call that waits, on subjects that are ready for it. A test asks for each method of the public classes.
  * The calls get `options` as JavaScript would pass them, so that tests can also give wrong ones.
  */
-import { type Client, json, op, type Peer, settings, sharedMap, sharedValue } from '../../../lib/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import type { Ensemble } from '../../../lib/testing/index.js'
+import { type Client, json, op, type Peer, settings, sharedMap, sharedValue } from '../../../lib/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import type { Ensemble } from '../../../lib/testing/index.ts'
 
 export type Call = (options: never) => unknown
 

@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { expect } from 'chai'
 import { firstValueFrom, lastValueFrom, take, toArray } from 'rxjs'
-import { type AuditEvent, type Client, cbor, json, op, Peer } from '../../../lib/index.js'
+import { type AuditEvent, type Client, cbor, json, op, Peer } from '../../../lib/index.ts'
 
 const hasBigint = (value: unknown): boolean =>
   typeof value === 'bigint' || (typeof value === 'object' && value !== null && Object.values(value).some(hasBigint))

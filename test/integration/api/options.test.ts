@@ -1,16 +1,16 @@
 /** No call ignores an unknown option in silence, and each recipe says where it is. */
 import { expect } from 'chai'
 import { firstValueFrom, Subject } from 'rxjs'
-import { type Client, connect, consoleLogger, iterate, Peer, syncFolder } from '../../../lib/index.js'
-import { adminHandler, healthHandler, metricsHandler } from '../../../lib/monitoring/index.js'
-import { bridgeMetrics, bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { refused } from '../../support/refusal.js'
-import { allCalls, type Call, endOf, type Subjects, subjectsAt } from './inventory.js'
+import { type Client, connect, consoleLogger, iterate, Peer, syncFolder } from '../../../lib/index.ts'
+import { adminHandler, healthHandler, metricsHandler } from '../../../lib/monitoring/index.ts'
+import { bridgeMetrics, bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { allCalls, type Call, endOf, type Subjects, subjectsAt } from './inventory.ts'
 
 const merged = (own: object, options: object): never => ({ ...own, ...options }) as never
 

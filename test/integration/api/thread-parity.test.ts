@@ -1,9 +1,9 @@
 /** One program runs with and without a thread. Its results, events, errors and JSON forms are equal. Needs a build. */
 import { expect } from 'chai'
 import { firstValueFrom, type Observable } from 'rxjs'
-import type * as Library from '../../../lib/index.js'
-import type * as Recipes from '../../../lib/recipes/index.js'
-import { builtEntry } from '../../support/built.js'
+import type * as Library from '../../../lib/index.ts'
+import type * as Recipes from '../../../lib/recipes/index.ts'
+import { builtEntry } from '../../support/built.ts'
 
 const { start, op, raw, json, OPEN_ACL_UNSAFE } = await builtEntry<typeof Library>()
 const { Counter, Lock, Queue } = await builtEntry<typeof Recipes>('recipes')

@@ -2,13 +2,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, settings, syncFolder } from '../../../lib/index.js'
-import { Ensemble } from '../../../lib/integrations/nestjs/testing/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls, subjectsAt } from './inventory.js'
+import { Peer, settings, syncFolder } from '../../../lib/index.ts'
+import { Ensemble } from '../../../lib/integrations/nestjs/testing/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls, subjectsAt } from './inventory.ts'
 
 const MAP_READS = ['get', 'has', 'entries', 'keys', 'values', 'forEach']
 /** They wait for nothing but this process, or their argument is their duration. */

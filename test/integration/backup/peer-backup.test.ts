@@ -1,15 +1,15 @@
 /** `peer.backup` with streams that are slow, fail or stop, and what the peer holds meanwhile. */
 import { Writable } from 'node:stream'
 import { expect } from 'chai'
-import { Peer, text } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { addLarge, backupOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/peers/tapped-storage.js'
-import { codeOf } from '../../support/refusal.js'
-import { turns } from '../../support/until.js'
+import { Peer, text } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { addLarge, backupOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { TappedStorage } from '../../support/peers/tapped-storage.ts'
+import { codeOf } from '../../support/refusal.ts'
+import { turns } from '../../support/until.ts'
 
 class CountingStorage extends TappedStorage {
   readers = 0

@@ -12,12 +12,12 @@ import {
   type PeerOptions,
   raw,
   text,
-} from '../../../lib/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { contents, leavesNothing, refused } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
+} from '../../../lib/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { contents, leavesNothing, refused } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
 
 const MOST = 1_048_486
 

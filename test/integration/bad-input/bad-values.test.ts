@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { type Client, json, op, Peer, raw, ZooKeeperError } from '../../../lib/index.js'
-import { onBuild } from '../../support/children.js'
-import { contents, leavesNothing } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type Client, json, op, Peer, raw, ZooKeeperError } from '../../../lib/index.ts'
+import { onBuild } from '../../support/children.ts'
+import { contents, leavesNothing } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 

@@ -1,7 +1,7 @@
 /** Three members on virtual time, each with a bus. */
-import { type Client, type ClientOptions, json } from '../../../lib/index.js'
-import { Bus, type BusOptions } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { type Client, type ClientOptions, json } from '../../../lib/index.ts'
+import { Bus, type BusOptions } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 export interface Instance {
   readonly zk: Client<unknown>

@@ -2,11 +2,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect } from 'chai'
-import { type Client, connect as connectTo, json, raw, start } from '../../../lib/index.js'
-import { Bus, type BusOptions } from '../../../lib/recipes/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
-import { until } from '../../support/until.js'
+import { type Client, connect as connectTo, json, raw, start } from '../../../lib/index.ts'
+import { Bus, type BusOptions } from '../../../lib/recipes/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
+import { until } from '../../support/until.ts'
 
 describe('Bus over TCP', () => {
   const closing: (() => unknown)[] = []

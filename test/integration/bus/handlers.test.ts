@@ -2,9 +2,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { once } from 'node:events'
 import { expect } from 'chai'
-import { type BusHandler, Lease } from '../../../lib/recipes/index.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
-import { BusBench, type Instance } from './bus-bench.js'
+import { type BusHandler, Lease } from '../../../lib/recipes/index.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
+import { BusBench, type Instance } from './bus-bench.ts'
 
 const KEYS = upTo(200).map(index => `room-${index}`)
 const NEVER = new Promise<never>(() => undefined)

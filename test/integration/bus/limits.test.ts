@@ -1,8 +1,8 @@
 /** A bus at its limits, on virtual time. */
 import { expect } from 'chai'
-import type { ZooKeeperError } from '../../../lib/index.js'
-import { upTo } from '../../support/peers/observations.js'
-import { BusBench } from './bus-bench.js'
+import type { ZooKeeperError } from '../../../lib/index.ts'
+import { upTo } from '../../support/peers/observations.ts'
+import { BusBench } from './bus-bench.ts'
 
 describe('a bus at its limits', () => {
   const bench = new BusBench()

@@ -1,7 +1,7 @@
 /** Links that are silent, broken or missing, on virtual time. */
 import { expect } from 'chai'
-import { figure } from '../../support/peers/metric-samples.js'
-import { BusBench } from './bus-bench.js'
+import { figure } from '../../support/peers/metric-samples.ts'
+import { BusBench } from './bus-bench.ts'
 
 describe('Bus: links', () => {
   const bench = new BusBench()

@@ -1,8 +1,8 @@
 /** Requests to the owner of a key, on virtual time. */
 import { expect } from 'chai'
-import type { ZooKeeperError } from '../../../lib/index.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
-import { BusBench, type Instance } from './bus-bench.js'
+import type { ZooKeeperError } from '../../../lib/index.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
+import { BusBench, type Instance } from './bus-bench.ts'
 
 const KEYS = upTo(300).map(index => `room-${index}`)
 

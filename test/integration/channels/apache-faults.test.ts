@@ -5,13 +5,13 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect } from 'chai'
-import { type Client, connect, durable, json, op } from '../../../lib/index.js'
-import { Counter, IdAllocator, type Lease, Lock, PersistentNode, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { record, upTo } from '../../support/peers/observations.js'
-import { until } from '../../support/until.js'
-import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
-import { Relay } from './benches/relay.js'
+import { type Client, connect, durable, json, op } from '../../../lib/index.ts'
+import { Counter, IdAllocator, type Lease, Lock, PersistentNode, Queue, Semaphore } from '../../../lib/recipes/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { record, upTo } from '../../support/peers/observations.ts'
+import { until } from '../../support/until.ts'
+import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.ts'
+import { Relay } from './benches/relay.ts'
 
 const IDS = [1, 2, 3]
 

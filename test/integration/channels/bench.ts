@@ -2,8 +2,8 @@
  * What a check sees of its world: the processes 1, 2 and 3 of an application, a clock, and a tree of its own.
  * The clients of different processes use different servers. A read may therefore lag behind another process's write.
  */
-import type { Client, ClientOptions } from '../../../lib/index.js'
-import type { EnsembleClock } from '../../../lib/testing/index.js'
+import type { Client, ClientOptions } from '../../../lib/index.ts'
+import type { EnsembleClock } from '../../../lib/testing/index.ts'
 
 export type ChannelName = 'in process' | 'thread' | 'wire' | 'Apache'
 

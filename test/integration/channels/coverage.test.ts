@@ -3,12 +3,12 @@
  * member, as in "get, exists: …", and if it really uses the member.
  */
 import { expect } from 'chai'
-import { Client } from '../../../lib/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import type { Bench } from './bench.js'
-import { runOnVirtualTime } from './benches/virtual-bench.js'
-import type { Check } from './suite.js'
-import { suites } from './suites.js'
+import { Client } from '../../../lib/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import type { Bench } from './bench.ts'
+import { runOnVirtualTime } from './benches/virtual-bench.ts'
+import type { Check } from './suite.ts'
+import { suites } from './suites.ts'
 
 const INTERNAL = ['constructor', Symbol.for('vivarium.Client')]
 const onEveryChannel = (check: Check) => !check.needsVirtualTime

@@ -1,5 +1,5 @@
 /** Where a `Client` differs by its channel. Checks take what they expect from here, and skip nothing for a channel. */
-import type { Bench, ChannelName } from './bench.js'
+import type { Bench, ChannelName } from './bench.ts'
 
 const COLUMNS: readonly ChannelName[] = ['in process', 'thread', 'wire', 'Apache']
 

@@ -3,14 +3,14 @@
  * all side by side, and the others report the results. A check that `--grep` selects runs alone.
  * `CHANNELS=wire,Apache` leaves the other channels out.
  */
-import { apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
-import type { ChannelName } from './bench.js'
-import { embeddedSite } from './benches/embedded-site.js'
-import { runOnRealTime } from './benches/real-bench.js'
-import type { Site } from './benches/site.js'
-import { apacheSite, vivariumSite } from './benches/wire-site.js'
-import type { Check } from './suite.js'
-import { suites } from './suites.js'
+import { apacheAbsence } from '../../support/zookeeper/apache-ensemble.ts'
+import type { ChannelName } from './bench.ts'
+import { embeddedSite } from './benches/embedded-site.ts'
+import { runOnRealTime } from './benches/real-bench.ts'
+import type { Site } from './benches/site.ts'
+import { apacheSite, vivariumSite } from './benches/wire-site.ts'
+import type { Check } from './suite.ts'
+import { suites } from './suites.ts'
 
 const openers = new Map<ChannelName, () => Promise<Site>>([
   ['in process', () => embeddedSite('in process')],

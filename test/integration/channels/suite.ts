@@ -2,8 +2,8 @@
  * Declares checks that run on any bench. A suite reads like Mocha's `describe`, except that its body runs again
  * for each check. Its variables therefore belong to one check, and checks can run side by side.
  */
-import type { Ensemble } from '../../../lib/testing/index.js'
-import type { Bench } from './bench.js'
+import type { Ensemble } from '../../../lib/testing/index.ts'
+import type { Bench } from './bench.ts'
 
 type Step = () => unknown
 type Body = (ensemble: Ensemble) => unknown

@@ -1,7 +1,7 @@
 /** A client that ACLs apply to, over any channel. */
-import { type Client, text } from '../../../lib/index.js'
-import type { Bench } from './bench.js'
-import { expected } from './differences.js'
+import { type Client, text } from '../../../lib/index.ts'
+import type { Bench } from './bench.ts'
+import { expected } from './differences.ts'
 
 export function unprivilegedAt(bench: Bench, id: number): Promise<Client<string>> {
   const identities = expected('identity', bench) === 'super' ? { identities: [] } : {}

@@ -1,6 +1,6 @@
 /** Every suite on virtual time. `SEED=7` gives other delays and another order of events. */
-import { runOnVirtualTime, type VirtualChannel } from './benches/virtual-bench.js'
-import { suites } from './suites.js'
+import { runOnVirtualTime, type VirtualChannel } from './benches/virtual-bench.ts'
+import { suites } from './suites.ts'
 
 const channels: VirtualChannel[] = ['in process', 'thread', 'wire']
 const { SEED = '1' } = process.env

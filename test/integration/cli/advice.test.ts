@@ -1,7 +1,7 @@
 /** The hints that commands print after a server error, and the warning about a digest that is not a hash. */
 import { expect } from 'chai'
-import { digestOf } from '../../../lib/index.js'
-import { Workplace } from './servers.js'
+import { digestOf } from '../../../lib/index.ts'
+import { Workplace } from './servers.ts'
 
 describe('the advice of the commands', function () {
   this.timeout(20_000)

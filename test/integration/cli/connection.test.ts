@@ -3,11 +3,11 @@ import { createPrivateKey } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, start } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { makeAuthority } from '../../support/certificates.js'
-import { NOT_UTF8, withMarkAndCrLf as saved } from '../../support/saved-text.js'
-import { Workplace } from './servers.js'
+import { Peer, start } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { makeAuthority } from '../../support/certificates.ts'
+import { NOT_UTF8, withMarkAndCrLf as saved } from '../../support/saved-text.ts'
+import { Workplace } from './servers.ts'
 
 describe('the connection of a command', function () {
   this.timeout(60_000)

@@ -1,8 +1,8 @@
 /** The command on JSON in which release 0.12 has marked the defaults of a schema. */
 import { expect } from 'chai'
-import { type Client, type Peer, settings, text } from '../../../lib/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.js'
+import { type Client, type Peer, settings, text } from '../../../lib/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.ts'
 
 /** A `~` stands for the mark. */
 const marked = (json: string) => json.replaceAll('~', '\t \t')

@@ -1,9 +1,9 @@
 /** `vivarium dev` and `status`, and commands whose servers fail. */
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { startDev, Workplace } from './servers.js'
+import { Peer } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { startDev, Workplace } from './servers.ts'
 
 describe('vivarium dev and status', function () {
   this.timeout(60_000)

@@ -5,8 +5,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import type { RunningProgram } from '../../support/running-program.js'
-import { Workplace } from './servers.js'
+import type { RunningProgram } from '../../support/running-program.ts'
+import { Workplace } from './servers.ts'
 
 /** The child announces itself, so it has its own signal handlers by then. */
 const WAIT = `sh -c 'echo "holds $VIVARIUM_LEASE $VIVARIUM_FENCE"; exec sleep 90' & wait; wait`

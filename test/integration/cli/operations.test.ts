@@ -1,7 +1,7 @@
 /** The commands of the client, with the same expectations of `vivarium dev` and of Apache ZooKeeper. */
 import { expect } from 'chai'
-import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
-import { startDev, Workplace } from './servers.js'
+import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.ts'
+import { startDev, Workplace } from './servers.ts'
 
 describe('the commands against vivarium', function () {
   this.timeout(60_000)

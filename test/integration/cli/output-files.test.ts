@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a command that writes a file', function () {
   this.timeout(60_000)

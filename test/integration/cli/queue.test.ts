@@ -1,10 +1,10 @@
 /** `vivarium queue`, against a peer's client port. */
 import { PassThrough } from 'node:stream'
 import { expect } from 'chai'
-import { type Client, text } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { RunningCommand, vivarium } from '../../support/command-line.js'
-import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.js'
+import { type Client, text } from '../../../lib/index.ts'
+import { Queue } from '../../../lib/recipes/index.ts'
+import { RunningCommand, vivarium } from '../../support/command-line.ts'
+import { cleanUp, openPeers, serversOf } from '../../support/peers/admin-site.ts'
 
 describe('vivarium queue', function () {
   this.timeout(60_000)

@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
-import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.js'
+import { builtFile } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
+import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.ts'
 
 const MAIN = builtFile('lib', 'cli', 'main.js')
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))

@@ -1,8 +1,8 @@
 /** What the tests of the client's commands share: a server, a folder, and commands that end with their test. */
-import { builtFile } from '../../support/built.js'
-import { RunningCommand, type Surroundings } from '../../support/command-line.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { builtFile } from '../../support/built.ts'
+import { RunningCommand, type Surroundings } from '../../support/command-line.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 export interface Started {
   readonly connectString: string

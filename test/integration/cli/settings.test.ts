@@ -14,12 +14,12 @@ import {
   settings,
   text,
   withSchema,
-} from '../../../lib/index.js'
-import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { testFolder } from '../../support/temporary-folders.js'
+} from '../../../lib/index.ts'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('W18: a change that the instances check', function () {
   this.timeout(60_000)

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { type Client, json, Peer } from '../../../lib/index.js'
-import { builtFile } from '../../support/built.js'
-import { RunningCommand, vivarium } from '../../support/command-line.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type Client, json, Peer } from '../../../lib/index.ts'
+import { builtFile } from '../../support/built.ts'
+import { RunningCommand, vivarium } from '../../support/command-line.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const MAIN = builtFile('lib', 'cli', 'main.js')
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))

@@ -5,8 +5,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify, stripVTControlCharacters } from 'node:util'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { Workplace } from './servers.js'
+import { builtFile } from '../../support/built.ts'
+import { Workplace } from './servers.ts'
 
 const { PATH } = process.env
 

@@ -1,8 +1,8 @@
 /** Values arrive in a znode as they were typed, and names cannot forge a line of output. */
 import { expect } from 'chai'
-import { connect } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { Workplace } from './servers.js'
+import { connect } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { Workplace } from './servers.ts'
 
 const OPEN = [{ scheme: 'world', id: 'anyone', perms: 31 }]
 

@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { z } from 'zod'
-import { type Client, connect, json, type Peer, settings } from '../../../lib/index.js'
-import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type Client, connect, json, type Peer, settings } from '../../../lib/index.ts'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('W16: a change with --wait', function () {
   this.timeout(60_000)

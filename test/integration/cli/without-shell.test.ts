@@ -1,9 +1,9 @@
 /** `vivarium lock` in an image without a shell. Its program inherits the test's pipes, so `ended` waits for it too. */
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { Workplace } from './servers.js'
-import { shellCannotBeHidden, WITHOUT_SHELL } from './without-shell.js'
+import { builtFile } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { Workplace } from './servers.ts'
+import { shellCannotBeHidden, WITHOUT_SHELL } from './without-shell.ts'
 
 /** `timeout` leads a process group of its own. */
 const PROGRAM = `process.on('SIGWINCH', () => console.log('passed on'))

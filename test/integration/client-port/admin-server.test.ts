@@ -2,11 +2,11 @@
 import { request } from 'node:http'
 import { connect } from 'node:net'
 import { expect } from 'chai'
-import { type AdminServerOptions, type AuditEvent, digestOf, Peer, text } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { WireClient } from '../../support/zookeeper/wire-client.js'
+import { type AdminServerOptions, type AuditEvent, digestOf, Peer, text } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { WireClient } from '../../support/zookeeper/wire-client.ts'
 
 describe('the AdminServer', () => {
   const peers: Peer[] = []

@@ -4,14 +4,14 @@
  * - test/zookeeper/differential compares the response to each request with ZooKeeper's.
  */
 import { expect } from 'chai'
-import type { ClientPortOptions, Logger } from '../../../lib/index.js'
-import { hasCode, Peer, text } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { until } from '../../support/until.js'
-import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.js'
+import type { ClientPortOptions, Logger } from '../../../lib/index.ts'
+import { hasCode, Peer, text } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { until } from '../../support/until.ts'
+import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.ts'
 
 const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 const create = (path: string, flags = 0, data: Uint8Array | null = null) => ({ path, data, acl, flags })

@@ -1,8 +1,8 @@
 /** What ZooKeeper's clients use to tell one ensemble or server from another. */
 import { expect } from 'chai'
-import { connect, type Peer } from '../../../lib/index.js'
-import { word } from '../../support/zookeeper/wire-client.js'
-import { messageOf, PortFixture } from './port-fixture.js'
+import { connect, type Peer } from '../../../lib/index.ts'
+import { word } from '../../support/zookeeper/wire-client.ts'
+import { messageOf, PortFixture } from './port-fixture.ts'
 
 const addressOf = (peer: Peer) => `127.0.0.1:${peer.clientPort!.port}`
 const named = (credentials: string) => ({ scheme: 'ensemble', credentials })

@@ -5,8 +5,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { WireClient, word } from '../../support/zookeeper/wire-client.js'
+import { Peer } from '../../../lib/index.ts'
+import { WireClient, word } from '../../support/zookeeper/wire-client.ts'
 
 const WORDS =
   'ruok srvr stat mntr conf dirs cons envi wchs wchc wchp dump hash isro gtmk crst srst stmk\0\0\0\0\0\0\x01\x02'

@@ -1,10 +1,10 @@
 /** Peers with a client port, their log and a folder, for the tests of TLS, SASL and the Unix socket. */
 import type { Socket } from 'node:net'
 import { inspect } from 'node:util'
-import { type ClientPortOptions, Peer, type PeerOptions } from '../../../lib/index.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
-import { responseTo, type WireClient } from '../../support/zookeeper/wire-client.js'
+import { type ClientPortOptions, Peer, type PeerOptions } from '../../../lib/index.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
+import { responseTo, type WireClient } from '../../support/zookeeper/wire-client.ts'
 
 export const [NO_AUTH, AUTH_FAILED] = [-102, -115]
 export const LOOPBACK = 'ip:127.0.0.1'

@@ -1,7 +1,7 @@
 /** Clients that authenticate by SASL, at peers with users and without. */
 import { expect } from 'chai'
-import { type AuthScheme, connect as connectClient, type Peer } from '../../../lib/index.js'
-import { responseTo, saslUser, WireClient } from '../../support/zookeeper/wire-client.js'
+import { type AuthScheme, connect as connectClient, type Peer } from '../../../lib/index.ts'
+import { responseTo, saslUser, WireClient } from '../../support/zookeeper/wire-client.ts'
 import {
   AUTH_FAILED,
   createOwn,
@@ -11,7 +11,7 @@ import {
   NO_AUTH,
   PortFixture,
   readOwn,
-} from './port-fixture.js'
+} from './port-fixture.ts'
 
 const PASSWORD = 'correct horse'
 const sasl = { users: { alice: PASSWORD, bob: PASSWORD, root: PASSWORD, super: PASSWORD }, superUsers: ['root'] }

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as dialTls, type TLSSocket } from 'node:tls'
 import { expect } from 'chai'
-import type { ClientPortOptions, ClientTlsOptions, Peer } from '../../../lib/index.js'
-import { type Credentials, makeAuthority } from '../../support/certificates.js'
-import { WireClient, word } from '../../support/zookeeper/wire-client.js'
+import type { ClientPortOptions, ClientTlsOptions, Peer } from '../../../lib/index.ts'
+import { type Credentials, makeAuthority } from '../../support/certificates.ts'
+import { WireClient, word } from '../../support/zookeeper/wire-client.ts'
 import {
   AUTH_FAILED,
   closed,
@@ -20,7 +20,7 @@ import {
   NO_AUTH,
   PortFixture,
   readOwn,
-} from './port-fixture.js'
+} from './port-fixture.ts'
 
 const [authority, foreign] = [makeAuthority(), makeAuthority('foreign')]
 const serverNamed = (commonName: string) => authority.issue({ commonName, names: [LOOPBACK] })

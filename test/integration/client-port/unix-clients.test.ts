@@ -4,8 +4,8 @@ import { lstatSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { connect as dial } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { WireClient } from '../../support/zookeeper/wire-client.js'
-import { createOwn, identitiesOf, messageOf, NO_AUTH, PortFixture, readOwn } from './port-fixture.js'
+import { WireClient } from '../../support/zookeeper/wire-client.ts'
+import { createOwn, identitiesOf, messageOf, NO_AUTH, PortFixture, readOwn } from './port-fixture.ts'
 
 describe('the client port at a Unix socket', () => {
   const fixture = new PortFixture()

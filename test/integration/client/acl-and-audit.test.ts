@@ -5,7 +5,7 @@
  */
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
+import type { Client } from '../../../lib/index.ts'
 import {
   type AuditEvent,
   type ClientOptions,
@@ -15,8 +15,8 @@ import {
   op,
   Permission,
   text,
-} from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+} from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 const PASSWORD = 'mArKeR-pAsSwOrD'
 const code = (call: Promise<unknown>): Promise<ErrorCode | 'OK'> =>

@@ -10,9 +10,9 @@ import {
   type PeerOptions,
   Permission,
   text,
-} from '../../../lib/index.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
+} from '../../../lib/index.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 /** Records what a feed emits. */
 class Feed {

@@ -1,8 +1,8 @@
 /** S14 on virtual time: the roles, and the ways in which a process ends. No session expires by itself here. */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
+import type { PeerOptions } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
 
 const HOUR = { sessionTimeoutMs: 3_600_000 }
 

@@ -1,7 +1,7 @@
 /** Reads with `fresh` or `atLeast`, at a follower that lags behind. */
 import { expect } from 'chai'
-import { text } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { text } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('a read at a replica that lags behind', () => {
   let ensemble: Ensemble

@@ -1,6 +1,6 @@
 /** Reads that the peer answers synchronously stay ordered with all other calls. */
 import { expect } from 'chai'
-import { type CallOptions, Peer, text } from '../../../lib/index.js'
+import { type CallOptions, Peer, text } from '../../../lib/index.ts'
 
 describe('a read whose session waits for nothing', () => {
   it('C4: sees the writes that were made before it', async () => {

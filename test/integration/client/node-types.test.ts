@@ -3,8 +3,8 @@
  * virtual time.
  */
 import { expect } from 'chai'
-import { type Client, hasCode, json, op, ZooKeeperError } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { type Client, hasCode, json, op, ZooKeeperError } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('znodes that go by themselves', () => {
   let ensemble: Ensemble

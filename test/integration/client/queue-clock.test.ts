@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { type Client, text } from '../../../lib/index.js'
-import { Queue, Schedule } from '../../../lib/recipes/index.js'
-import { type Machine, World } from '../../support/peers/movable-peers.js'
+import { type Client, text } from '../../../lib/index.ts'
+import { Queue, Schedule } from '../../../lib/recipes/index.ts'
+import { type Machine, World } from '../../support/peers/movable-peers.ts'
 
 const DELAY_MS = 600_000
 const AHEAD_MS = 3_000_000

@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerOptions, zookeeperCodes } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { WireClient, word } from '../../support/zookeeper/wire-client.js'
+import { Peer, type PeerOptions, zookeeperCodes } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { WireClient, word } from '../../support/zookeeper/wire-client.ts'
 
 const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 const create = (path: string, flags = 0) => ({ path, data: null, acl, flags })

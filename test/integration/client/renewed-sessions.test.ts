@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { text } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import type { Client } from '../../../lib/index.ts'
+import { text } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 const SESSION_MS = 4000
 

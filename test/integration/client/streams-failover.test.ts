@@ -5,8 +5,8 @@
  */
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable, type Subscription } from 'rxjs'
-import type { Client, ZnodeEvent } from '../../../lib/index.js'
-import { type EnsembleKind, TestEnsemble } from '../../support/test-ensemble.js'
+import type { Client, ZnodeEvent } from '../../../lib/index.ts'
+import { type EnsembleKind, TestEnsemble } from '../../support/test-ensemble.ts'
 
 /** Records all that one stream emits, and how it ended. */
 class Log<T> {

@@ -2,8 +2,8 @@
  * The znodes below /zookeeper as an application sees them: configuration and quotas. Three peers run on virtual time.
  */
 import { expect } from 'chai'
-import { type Client, hasCode, text } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { type Client, hasCode, text } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('system znodes', () => {
   let ensemble: Ensemble

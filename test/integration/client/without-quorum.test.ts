@@ -3,14 +3,14 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { json, Peer, type PeerOptions, settings } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { json, Peer, type PeerOptions, settings } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const defaults = { retries: 0 }
 const starting = { codec: json, wait: false, onExpiry: 'renew', timeout: 100_000 } as const

@@ -1,9 +1,9 @@
 /** The znode history, as the clients of a peer see it: in memory, on disk, after a restart and after a snapshot. */
 import { expect } from 'chai'
-import { type Client, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type Client, Peer, type PeerOptions, Permission, text } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { codeOf } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('the history of znodes', () => {
   let dataDir: string

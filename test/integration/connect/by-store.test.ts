@@ -14,15 +14,15 @@ import {
   Permission,
   settings,
   start,
-} from '../../../lib/index.js'
-import { Bus, Lock } from '../../../lib/recipes/index.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
-import { Heard, leavesNothing, refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+} from '../../../lib/index.ts'
+import { Bus, Lock } from '../../../lib/recipes/index.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { makeAuthority } from '../../support/certificates.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { Heard, leavesNothing, refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 const secret = 'the secret of this fleet'
 const OTHER = 'the secret of another fleet'

@@ -1,9 +1,9 @@
 /** `connect` over real sockets: TLS and a Unix socket. */
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type ConnectOptions, connect, Peer } from '../../../lib/index.js'
-import { makeAuthority } from '../../support/certificates.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type ConnectOptions, connect, Peer } from '../../../lib/index.ts'
+import { makeAuthority } from '../../support/certificates.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('the sockets of connect', () => {
   const authority = makeAuthority()

@@ -8,13 +8,13 @@
  */
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type Client, type Connection, Peer, type PeerOptions, type Transport, text } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { levelStorage } from '../../support/peers/storages.js'
-import { type TappedCall, TappedStorage } from '../../support/peers/tapped-storage.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { type Client, type Connection, Peer, type PeerOptions, type Transport, text } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { levelStorage } from '../../support/peers/storages.ts'
+import { type TappedCall, TappedStorage } from '../../support/peers/tapped-storage.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 /** A log retention that 3 MB of writes exceed. */
 const LITTLE_LOG = { logBytesKept: 1, checkpointLogBytes: 256 * 1024 }

@@ -2,13 +2,13 @@
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { watchTrees } from '../../support/peers/running-trees.js'
-import { codeOf, contents } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually, until } from '../../support/until.js'
+import { Peer } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { watchTrees } from '../../support/peers/running-trees.ts'
+import { codeOf, contents } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually, until } from '../../support/until.ts'
 
 describe('D15: a damaged checkpoint of a running member', function () {
   this.timeout(60_000)

@@ -1,13 +1,13 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { levelStorage } from '../../support/peers/storages.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Peer, type PeerOptions } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { levelStorage } from '../../support/peers/storages.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 /** Takes a lock twice at the first peer, and closes all. */
 async function fencesOf(options: readonly PeerOptions[]): Promise<number[]> {

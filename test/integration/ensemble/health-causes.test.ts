@@ -1,6 +1,6 @@
 /** The causes that health() names and the lines that the log gets, on virtual time and with the default timeouts. */
 import { expect } from 'chai'
-import { type Machine, World } from '../../support/peers/movable-peers.js'
+import { type Machine, World } from '../../support/peers/movable-peers.ts'
 
 for (const probeTimeoutMs of [300, 0])
   describe(`the causes of health(), with probeTimeoutMs ${probeTimeoutMs}`, () => causes(probeTimeoutMs))

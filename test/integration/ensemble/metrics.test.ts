@@ -1,14 +1,14 @@
 /** `peer.metrics()` on real peers. Counts are lower bounds where a loaded machine may add an election. */
 import { expect } from 'chai'
-import { type Metric, type Metrics, Peer, text } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { causesIn, figure, metricsWhen, times } from '../../support/peers/metric-samples.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/peers/tapped-storage.js'
-import { refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { TestEnsemble } from '../../support/test-ensemble.js'
-import { word } from '../../support/zookeeper/wire-client.js'
+import { type Metric, type Metrics, Peer, text } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { causesIn, figure, metricsWhen, times } from '../../support/peers/metric-samples.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { TappedStorage } from '../../support/peers/tapped-storage.ts'
+import { refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
+import { word } from '../../support/zookeeper/wire-client.ts'
 
 const stagesOf = (metrics: Metrics, operation: string) =>
   metrics.vivarium_station_duration_seconds.samples

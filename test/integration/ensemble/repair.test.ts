@@ -5,13 +5,13 @@
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, text } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { contents, refused } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
-import { writtenBytes } from '../../support/written-bytes.js'
+import { Peer, text } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { contents, refused } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
+import { writtenBytes } from '../../support/written-bytes.ts'
 
 const ids = [1, 2, 3]
 const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))

@@ -2,11 +2,11 @@
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connect, Peer, type PeerOptions, text } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { commitPointIn, memoryStorage } from '../../support/peers/storages.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { connect, Peer, type PeerOptions, text } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { commitPointIn, memoryStorage } from '../../support/peers/storages.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
 /** More than the core applies in one step. */

@@ -3,9 +3,9 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { Peer, text } from '../../../lib/index.js'
-import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
-import { memoryStorage } from '../../support/peers/storages.js'
+import { Peer, text } from '../../../lib/index.ts'
+import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void

@@ -5,11 +5,11 @@
  */
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { until } from '../../support/until.js'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { until } from '../../support/until.ts'
 
 const SECRET = 'marker-secret-3f9a'
 

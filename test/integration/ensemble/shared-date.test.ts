@@ -1,7 +1,7 @@
 import { mock } from 'node:test'
 import { expect } from 'chai'
-import { Peer, sharedMap } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { Peer, sharedMap } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
 
 describe('members in one thread', () => {
   afterEach(() => mock.timers.reset())

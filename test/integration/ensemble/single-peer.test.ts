@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import { firstValueFrom, toArray } from 'rxjs'
-import { cbor, hasCode, json, op, Peer } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { rejectionOf } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { cbor, hasCode, json, op, Peer } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { rejectionOf } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a single peer', () => {
   it('is a program of three lines', async () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { Proposal } from '../../../lib/storage/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/peers/tapped-storage.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { TestEnsemble } from '../../support/test-ensemble.js'
+import type { Proposal } from '../../../lib/storage/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { TappedStorage } from '../../support/peers/tapped-storage.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
 
 /** A storage whose log is slower by `delayMs`. */
 class SlowStorage extends TappedStorage {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { hasCode, op, type Peer, type ZooKeeperError } from '../../../lib/index.js'
-import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/peers/tapped-storage.js'
-import { TestEnsemble } from '../../support/test-ensemble.js'
-import { until } from '../../support/until.js'
+import { hasCode, op, type Peer, type ZooKeeperError } from '../../../lib/index.ts'
+import { memoryStorage } from '../../support/peers/storages.ts'
+import { TappedStorage } from '../../support/peers/tapped-storage.ts'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
+import { until } from '../../support/until.ts'
 
 const MIB = 1024 ** 2
 

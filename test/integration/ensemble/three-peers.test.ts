@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import type { Client } from '../../../lib/index.js'
-import { type EnsembleKind, TestEnsemble } from '../../support/test-ensemble.js'
+import type { Client } from '../../../lib/index.ts'
+import { type EnsembleKind, TestEnsemble } from '../../support/test-ensemble.ts'
 
 for (const kind of ['memory', 'tcp and LevelDB', 'ipc and LevelDB'] satisfies EnsembleKind[]) {
   describe(`three peers over ${kind}`, () => {

@@ -1,12 +1,12 @@
 /** Mutual TLS between real peers. A certificate is valid only for the host that the member list gives its peer. */
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { type Credentials, makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { until } from '../../support/until.js'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { type Credentials, makeAuthority } from '../../support/certificates.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { until } from '../../support/until.ts'
 
 describe('two peers with tls', () => {
   const ca = makeAuthority()

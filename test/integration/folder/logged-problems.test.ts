@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { json, Peer, syncFolder } from '../../../lib/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { json, Peer, syncFolder } from '../../../lib/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 describe('syncFolder', () => {
   it('logs a file that it cannot use once, and a skipped one unless report gets it', async () => {

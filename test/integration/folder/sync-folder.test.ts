@@ -24,9 +24,9 @@ import {
   type SyncFolderOptions,
   syncFolder,
   type ZooKeeperError,
-} from '../../../lib/index.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+} from '../../../lib/index.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 let folder: string
 let peer: Peer

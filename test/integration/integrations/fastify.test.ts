@@ -6,9 +6,9 @@ import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastif
 import { raw } from 'vivarium'
 import { type FastifyVivariumOptions, fastifyVivarium } from 'vivarium/fastify'
 import { untilShutdown } from 'vivarium/recipes'
-import { freePorts } from '../../support/free-ports.js'
-import { aborted } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { aborted } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
 
 const token = 'a-token-of-the-tests'
 const authorization = `Bearer ${token}`

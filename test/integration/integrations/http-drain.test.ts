@@ -4,8 +4,8 @@ import { createServer, type Server, type ServerResponse } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
-import { type StartedClient, start } from '../../../lib/index.js'
-import { untilShutdown } from '../../../lib/recipes/index.js'
+import { type StartedClient, start } from '../../../lib/index.ts'
+import { untilShutdown } from '../../../lib/recipes/index.ts'
 
 const REQUEST = 'GET / HTTP/1.1\r\nHost: shop\r\n\r\n'
 

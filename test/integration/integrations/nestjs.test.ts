@@ -6,12 +6,12 @@ import { ConfigModule } from '@nestjs/config'
 import { NestFactory } from '@nestjs/core'
 import { Test } from '@nestjs/testing'
 import { expect } from 'chai'
-import { Client, type StartedClient } from '../../../lib/index.js'
-import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.js'
-import { untilShutdown } from '../../../lib/recipes/index.js'
-import { jobClass, RecordedLog } from '../../support/peers/nest-application.js'
-import { aborted } from '../../support/peers/observations.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Client, type StartedClient } from '../../../lib/index.ts'
+import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.ts'
+import { untilShutdown } from '../../../lib/recipes/index.ts'
+import { jobClass, RecordedLog } from '../../support/peers/nest-application.ts'
+import { aborted } from '../../support/peers/observations.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 /** A promise and the function that resolves it. */
 function event() {

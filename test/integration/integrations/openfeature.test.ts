@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { OpenFeature, ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
-import { connect, syncFolder } from '../../../lib/index.js'
-import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { PortFixture } from '../client-port/port-fixture.js'
+import { connect, syncFolder } from '../../../lib/index.ts'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.ts'
+import { PortFixture } from '../client-port/port-fixture.ts'
 
 const fileWith = (variant: string) => `
 flags:

@@ -9,10 +9,10 @@ import { APP_GUARD, NestFactory } from '@nestjs/core'
 import { Throttle, ThrottlerGuard, ThrottlerModule, type ThrottlerOptions } from '@nestjs/throttler'
 import { expect } from 'chai'
 import { type Options, rateLimit } from 'express-rate-limit'
-import { type Client, Peer } from '../../../lib/index.js'
-import { VivariumStore, type VivariumStoreOptions } from '../../../lib/integrations/express-rate-limit/index.js'
-import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
-import type { RateLimitStoreOptions } from '../../../lib/recipes/index.js'
+import { type Client, Peer } from '../../../lib/index.ts'
+import { VivariumStore, type VivariumStoreOptions } from '../../../lib/integrations/express-rate-limit/index.ts'
+import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.ts'
+import type { RateLimitStoreOptions } from '../../../lib/recipes/index.ts'
 
 // Express has no types of its own.
 const express = createRequire(import.meta.url)('express')

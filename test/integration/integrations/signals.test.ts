@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type * as Library from '../../../lib/index.js'
-import { builtEntry, builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import type * as Library from '../../../lib/index.ts'
+import { builtEntry, builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const { start } = await builtEntry<typeof Library>()
 const SERVICE = join(root, 'test/integration/integrations/signals-service.mjs')

@@ -8,10 +8,10 @@ import { expect } from 'chai'
 import { NEVER } from 'rxjs'
 import { Server, type ServerOptions, type Socket } from 'socket.io'
 import { type Socket as ClientSocket, io } from 'socket.io-client'
-import { Peer, start } from '../../../lib/index.js'
-import { type AdapterOptions, createAdapter, type VivariumAdapter } from '../../../lib/integrations/socket.io/index.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { eventually } from '../../support/until.js'
+import { Peer, start } from '../../../lib/index.ts'
+import { type AdapterOptions, createAdapter, type VivariumAdapter } from '../../../lib/integrations/socket.io/index.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { eventually } from '../../support/until.ts'
 
 interface Instance {
   readonly server: Server

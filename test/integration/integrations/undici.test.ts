@@ -15,9 +15,9 @@ import type { Client, ZooKeeperError } from 'vivarium'
 import { Bus, Group } from 'vivarium/recipes'
 import { type Ensemble, openEnsemble } from 'vivarium/testing'
 import { GroupDispatcher, type GroupDispatcherOptions } from 'vivarium/undici'
-import { type Credentials, makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
-import { loggerWith } from '../../support/peers/loggers.js'
+import { type Credentials, makeAuthority } from '../../support/certificates.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
 
 const PATH = '/services/orders'
 type Answer = (request: IncomingMessage, response: ServerResponse) => unknown

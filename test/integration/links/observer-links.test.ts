@@ -1,7 +1,7 @@
 /** Which members link with each other, and how a member without a vote finds the voters. On virtual time. */
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/index.js'
-import { at, Machine, World } from '../../support/peers/movable-peers.js'
+import type { PeerId } from '../../../lib/index.ts'
+import { at, Machine, World } from '../../support/peers/movable-peers.ts'
 
 const listAt = (base: number, size: number, voters: readonly number[] = [1, 2, 3]) =>
   Object.fromEntries(

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { Workplace } from '../cli/servers.js'
+import { Peer, type PeerOptions } from '../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { Workplace } from '../cli/servers.ts'
 
 const lonely = () => memory({ network: memoryNetwork(), name: '1' })
 

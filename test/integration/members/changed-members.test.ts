@@ -1,8 +1,8 @@
 /** The member list changes while the members are stopped. Acknowledged writes are never lost (Z32). */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/index.js'
-import { TestEnsemble } from '../../support/test-ensemble.js'
-import { eventually } from '../../support/until.js'
+import type { PeerOptions } from '../../../lib/index.ts'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
+import { eventually } from '../../support/until.ts'
 
 describe('members that start with another list', function () {
   this.timeout(60_000)

@@ -1,6 +1,6 @@
 /** Members that start without data: the first start, and disks or memories that were lost (Z29). */
 import { expect } from 'chai'
-import { TestEnsemble } from '../../support/test-ensemble.js'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
 
 /** Each start begins without data. */
 const empty = { dataDir: ':memory:' }

@@ -5,14 +5,14 @@
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerOptions, text } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { offline, recover } from '../../support/command-line.js'
-import { freePorts } from '../../support/free-ports.js'
-import { contents, refused } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { Peer, type PeerOptions, text } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { offline, recover } from '../../support/command-line.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { contents, refused } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 const ids = [1, 2, 3]
 

@@ -1,13 +1,13 @@
 /** Members that return at other addresses: on virtual time, and once over TCP with TLS and real directories. */
 import path from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerId } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
-import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import { Peer, type PeerId } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { makeAuthority } from '../../support/certificates.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { at, listOf, Machine, World } from '../../support/peers/movable-peers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 describe('members at new addresses', () => {
   let world: World

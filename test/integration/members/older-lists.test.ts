@@ -1,7 +1,7 @@
 /** Links between peers whose lists of members differ: the log decides, not the options. On virtual time. */
 import { expect } from 'chai'
-import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
-import { codeOf } from '../../support/refusal.js'
+import { at, listOf, Machine, World } from '../../support/peers/movable-peers.ts'
+import { codeOf } from '../../support/refusal.ts'
 
 describe('links while the members change', () => {
   let world: World

@@ -1,13 +1,13 @@
 /** Changes of members as they reach client ports: `connect`, the command line, four-letter words. Peers use TCP. */
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { type ConnectOptions, connect, digestOf, Peer, type PeerOptions } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { freePorts } from '../../support/free-ports.js'
-import { refused } from '../../support/refusal.js'
-import { Tunnel } from '../../support/zookeeper/tunnel.js'
-import { word } from '../../support/zookeeper/wire-client.js'
+import { type ConnectOptions, connect, digestOf, Peer, type PeerOptions } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { refused } from '../../support/refusal.ts'
+import { Tunnel } from '../../support/zookeeper/tunnel.ts'
+import { word } from '../../support/zookeeper/wire-client.ts'
 
 describe('a change of members, over the network', function () {
   this.timeout(60_000)

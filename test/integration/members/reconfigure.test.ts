@@ -1,8 +1,8 @@
 /** `reconfigure` of peers and their clients, on virtual time: three voters and three observers. */
 import { expect } from 'chai'
-import { type AuditEvent, type MemberList, Peer, type ReconfigureOptions } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
+import { type AuditEvent, type MemberList, Peer, type ReconfigureOptions } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
 
 describe('reconfigure', function () {
   this.timeout(60_000)

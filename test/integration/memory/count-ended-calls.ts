@@ -1,9 +1,9 @@
 /** Prints how many ended writes and leases outlive the collections of the young generation, as JSON. */
-import { Peer } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { MemoryStore } from '../../../lib/store/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { collectGarbage, collectYoungGarbage } from './garbage.js'
+import { Peer } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { collectGarbage, collectYoungGarbage } from './garbage.ts'
 
 const CALLS = 20
 const ROUNDS = 9

@@ -4,12 +4,12 @@
  */
 import { promiseHooks } from 'node:v8'
 import { expect } from 'chai'
-import { type Client, json, OPEN_ACL_UNSAFE } from '../../../lib/index.js'
-import { IdAllocator, RateLimiter, Topic } from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { eventually } from '../../support/until.js'
-import { collectGarbage } from './garbage.js'
-import { requests } from './requests.js'
+import { type Client, json, OPEN_ACL_UNSAFE } from '../../../lib/index.ts'
+import { IdAllocator, RateLimiter, Topic } from '../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { eventually } from '../../support/until.ts'
+import { collectGarbage } from './garbage.ts'
+import { requests } from './requests.ts'
 
 const REQUESTS = 10
 const LIMITS = { timeout: 50 }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { FROM_SOURCES } from '../../support/children.js'
+import { FROM_SOURCES } from '../../support/children.ts'
 
 describe('a call that has ended', () => {
   let kept: { writes: number; leases: number }

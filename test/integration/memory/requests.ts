@@ -1,7 +1,7 @@
 /** What a request handler may do with each recipe, and with the client itself. */
 import type { Observable } from 'rxjs'
-import { type Client, durable, settings } from '../../../lib/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
+import { type Client, durable, settings } from '../../../lib/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
 
 interface Limits {
   readonly timeout: number

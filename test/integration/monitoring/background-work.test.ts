@@ -1,8 +1,8 @@
 /** The metrics of queues and schedules, as a member reports them that runs none of the work. */
 import { expect } from 'chai'
-import { type Client, digestOf, json, op } from '../../../lib/index.js'
-import { Queue, Schedule, type ScheduledJob, type ScheduleOptions } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { type Client, digestOf, json, op } from '../../../lib/index.ts'
+import { Queue, Schedule, type ScheduledJob, type ScheduleOptions } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('the metrics of background work (O9)', function () {
   this.timeout(30_000)

@@ -1,8 +1,8 @@
 /** What the other members log about one that stops gracefully, on virtual time. */
 import { expect } from 'chai'
-import type { Logger } from '../../../lib/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { fixed, joining, Pods } from '../../support/peers/pods.js'
+import type { Logger } from '../../../lib/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { fixed, joining, Pods } from '../../support/peers/pods.ts'
 
 for (const [kind, optionsOf] of [
   ['a fixed list', fixed],

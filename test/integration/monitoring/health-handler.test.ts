@@ -13,7 +13,7 @@ import {
   type StopSafety,
   start,
   ZooKeeperError,
-} from '../../../lib/index.js'
+} from '../../../lib/index.ts'
 import {
   type HealthHandler,
   type HealthHandlerOptions,
@@ -21,13 +21,13 @@ import {
   healthCodes,
   healthHandler,
   healthPaths,
-} from '../../../lib/monitoring/index.js'
-import { untilShutdown } from '../../../lib/recipes/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+} from '../../../lib/monitoring/index.ts'
+import { untilShutdown } from '../../../lib/recipes/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 const warningCause = (code: HealthCode, message: string): HealthCause => ({ code, message, next: '', blocking: false })
 const blockingCause = (code: HealthCode, message: string) => ({ ...warningCause(code, message), blocking: true })

@@ -3,9 +3,9 @@ import { createServer, type RequestListener } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import fastify from 'fastify'
-import { Peer } from '../../../lib/index.js'
-import { metricsHandler } from '../../../lib/monitoring/index.js'
-import { freePorts } from '../../support/free-ports.js'
+import { Peer } from '../../../lib/index.ts'
+import { metricsHandler } from '../../../lib/monitoring/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
 
 const express = createRequire(import.meta.url)('express')
 

@@ -1,7 +1,7 @@
 /** `health().safeToStop` and `settling` on every member, on virtual time. */
 import { expect } from 'chai'
-import { at, listOf } from '../../support/peers/movable-peers.js'
-import { fixed, joining, Pods } from '../../support/peers/pods.js'
+import { at, listOf } from '../../support/peers/movable-peers.ts'
+import { fixed, joining, Pods } from '../../support/peers/pods.ts'
 
 describe('safeToStop', function () {
   this.timeout(120_000)

@@ -1,10 +1,10 @@
 /** In each state of waiting, every pod names what is missing and the step that helps, on virtual time. */
 
 import { expect } from 'chai'
-import type { HealthCode } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { at, listOf } from '../../support/peers/movable-peers.js'
-import { fixed, joining, Pods } from '../../support/peers/pods.js'
+import type { HealthCode } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { at, listOf } from '../../support/peers/movable-peers.ts'
+import { fixed, joining, Pods } from '../../support/peers/pods.ts'
 
 /** The pod, the code of a cause, and what the message and the step of that cause say. */
 type Report = readonly [pod: number, code: HealthCode, message: RegExp, next: RegExp]

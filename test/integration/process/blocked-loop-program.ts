@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { Peer, text } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
+import { Peer, text } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
 
 /** Blocks for at least `ms`, and until the file `until` exists. */
 export interface Order {

@@ -8,12 +8,12 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { type Client, Peer, text } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { bundled } from '../../support/children.js'
-import { freePorts } from '../../support/free-ports.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import type { Order, Report } from './blocked-loop-program.js'
+import { type Client, Peer, text } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { bundled } from '../../support/children.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import type { Order, Report } from './blocked-loop-program.ts'
 
 const program = fileURLToPath(new URL('./blocked-loop-program.ts', import.meta.url))
 /** How much of a stall the clock may miss. */

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const JSDOM = `
   for (const name of ['setImmediate', 'clearImmediate', 'TextEncoder', 'TextDecoder', 'structuredClone'])

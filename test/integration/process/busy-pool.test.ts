@@ -6,11 +6,11 @@
 import { pbkdf2 } from 'node:crypto'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { levelStorage } from '../../support/peers/storages.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { TestEnsemble } from '../../support/test-ensemble.js'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { levelStorage } from '../../support/peers/storages.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { TestEnsemble } from '../../support/test-ensemble.ts'
 
 const CALLS = 8
 /** About 0.2 s of one core. */

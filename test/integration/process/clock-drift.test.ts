@@ -3,8 +3,8 @@
  * gives up its session before the leader ends it.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.js'
+import type { Client } from '../../../lib/index.ts'
+import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.ts'
 
 /** 1 % of it is longer than a tick, by which the leader rounds its deadlines up. */
 const SESSION_MS = 60_000

@@ -3,10 +3,10 @@
  */
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
-import { type LogFields, Peer, type PeerOptions } from '../../../lib/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
+import { type LogFields, Peer, type PeerOptions } from '../../../lib/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
 
 const [clientPort, adminPort, peerPort, path] = process.argv.slice(2)
 const kinds: Readonly<Record<string, Partial<PeerOptions>>> = {

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { bundled } from '../../support/children.js'
-import { freePorts } from '../../support/free-ports.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { bundled } from '../../support/children.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const program = fileURLToPath(new URL('./cluster-workers-program.ts', import.meta.url))
 

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
+import { root } from '../../support/built.ts'
 
 /** @param keepsOriginals as @sinonjs/fake-timers does, which Jest and Vitest use */
 const installFakes = (keepsOriginals: boolean): string => `

@@ -1,9 +1,9 @@
 /** Uses recipes and streams many times, and reports leaks to its parent. A separate process has its own heap. */
 import { setImmediate } from 'node:timers/promises'
 import { firstValueFrom, type Observable } from 'rxjs'
-import { Peer } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { word } from '../../support/zookeeper/wire-client.js'
+import { Peer } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { word } from '../../support/zookeeper/wire-client.ts'
 
 const [warmUp, cycles] = process.argv.slice(2).map(Number) as [number, number]
 const AT_ONCE = 50

@@ -3,8 +3,8 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { bundled } from '../../support/children.js'
-import type { Remains } from './many-cycles-program.js'
+import { bundled } from '../../support/children.ts'
+import type { Remains } from './many-cycles-program.ts'
 
 const program = fileURLToPath(new URL('./many-cycles-program.ts', import.meta.url))
 const WARM_UP = 10_000

@@ -16,16 +16,16 @@ import {
   type PeerOptions,
   text,
   ZooKeeperError,
-} from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
-import { rejectionOf } from '../../support/refusal.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { testFolder } from '../../support/temporary-folders.js'
+} from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { makeAuthority } from '../../support/certificates.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { rejectionOf } from '../../support/refusal.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const nextWorker = async () => (await once(process, 'worker'))[0] as Worker
 const [first, second] = [makeAuthority('first'), makeAuthority('second')]

@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { onBuild } from '../../support/children.js'
+import { root } from '../../support/built.ts'
+import { onBuild } from '../../support/children.ts'
 
 /** Runs on the build: on a busy machine, loading the sources would take all of the time limit. */
 async function run(program: string): Promise<string> {

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { connect, Peer, type PeerOptions } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { connect, Peer, type PeerOptions } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const urlOf = (...path: string[]) => pathToFileURL(builtFile(...path)).href
 const HOUR = { sessionTimeoutMs: 3_600_000 }

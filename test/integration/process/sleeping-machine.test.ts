@@ -1,9 +1,9 @@
 /** A leader's machine is suspended. Its monotonic clock and its timers pause while the other peers continue. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { text } from '../../../lib/index.js'
-import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.js'
-import { refused } from '../../support/refusal.js'
+import type { Client } from '../../../lib/index.ts'
+import { text } from '../../../lib/index.ts'
+import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.ts'
+import { refused } from '../../support/refusal.ts'
 
 const SESSION_MS = 4000
 

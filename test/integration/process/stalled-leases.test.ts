@@ -3,9 +3,9 @@
  * application can rely on the grant, even if the application only listens.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { type Lease, Lock } from '../../../lib/recipes/index.js'
-import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.js'
+import type { Client } from '../../../lib/index.ts'
+import { type Lease, Lock } from '../../../lib/recipes/index.ts'
+import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.ts'
 
 describe('a lease whose holder has stalled', () => {
   let ensemble: StallingEnsemble

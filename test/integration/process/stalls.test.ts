@@ -3,10 +3,10 @@
  * processed any of those messages when its application next calls it.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { text } from '../../../lib/index.js'
-import { loggerWith } from '../../support/peers/loggers.js'
-import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.js'
+import type { Client } from '../../../lib/index.ts'
+import { text } from '../../../lib/index.ts'
+import { loggerWith } from '../../support/peers/loggers.ts'
+import { type Member, StallingEnsemble } from '../../support/peers/stalling-ensemble.ts'
 
 const STALL_MS = 300
 

@@ -13,12 +13,12 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connect } from '../../../lib/index.js'
-import { builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { eventually } from '../../support/until.js'
+import { connect } from '../../../lib/index.ts'
+import { builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 
 /** Counts once. With the argument "stay" it runs on. */
 const PROGRAM = `

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { Peer, start } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { Heard, refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Peer, start } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { Heard, refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const [GOOD, PLACEHOLDER] = ['the secret of this test', '$SECRET_OF_THE_SHOP']
 const newStore = () => pathToFileURL(join(testFolder(), 'store')).href

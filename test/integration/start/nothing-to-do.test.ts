@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { json, Peer, syncFolder } from '../../../lib/index.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { vivarium } from '../../support/command-line.js'
-import { serversOf } from '../../support/peers/admin-site.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { json, Peer, syncFolder } from '../../../lib/index.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { serversOf } from '../../support/peers/admin-site.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a write that finds nothing to do', () => {
   let isDown = false

@@ -1,9 +1,9 @@
 /** Real processes on one host: a reload with the variables of PM2, and workers of node:cluster. Needs a build. */
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../../support/built.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { builtFile, root } from '../../support/built.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('processes on one host', function () {
   this.timeout(60_000)

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { builtFile } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 interface Ending {
   readonly before?: string

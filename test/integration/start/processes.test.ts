@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { OF_READER, RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { OF_READER, RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('processes that call start', function () {
   this.timeout(60_000)

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { type StartedClient, settings, start } from '../../../lib/index.js'
-import { Heard, refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { type StartedClient, settings, start } from '../../../lib/index.ts'
+import { Heard, refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a variable that ends in _FILE', () => {
   let folder: string

@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { NestFactory } from '@nestjs/core'
 import { expect } from 'chai'
 import Fastify from 'fastify'
-import { type StartedClient, start } from '../../../lib/index.js'
-import { fastifyVivarium } from '../../../lib/integrations/fastify/index.js'
-import { VivariumModule } from '../../../lib/integrations/nestjs/index.js'
-import { Bus, untilShutdown } from '../../../lib/recipes/index.js'
+import { type StartedClient, start } from '../../../lib/index.ts'
+import { fastifyVivarium } from '../../../lib/integrations/fastify/index.ts'
+import { VivariumModule } from '../../../lib/integrations/nestjs/index.ts'
+import { Bus, untilShutdown } from '../../../lib/recipes/index.ts'
 
 /** No test passes by a limit. */
 const HOUR = { timeout: 3_600_000 }

@@ -3,9 +3,9 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { tracingChannel } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import { type CallOperation, type CallSpan, Client, json, OPEN_ACL_UNSAFE, op, text } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { Recorder } from './recorder.js'
+import { type CallOperation, type CallSpan, Client, json, OPEN_ACL_UNSAFE, op, text } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { Recorder } from './recorder.ts'
 
 const ignore = (): undefined => undefined
 

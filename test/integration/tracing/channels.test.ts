@@ -4,11 +4,11 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { connect, OPEN_ACL_UNSAFE, op, Peer } from '../../../lib/index.js'
-import { root } from '../../support/built.js'
-import { onBuild } from '../../support/children.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
+import { connect, OPEN_ACL_UNSAFE, op, Peer } from '../../../lib/index.ts'
+import { root } from '../../support/built.ts'
+import { onBuild } from '../../support/children.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.ts'
 
 describe('tracing with real peers', () => {
   for (const way of ['in the process', 'in a thread', 'over the wire'])

@@ -1,8 +1,8 @@
 /** The propagation of a trace context to the leader, and the tracing channel `vivarium:leader`, on virtual time. */
 import { expect } from 'chai'
-import { type Client, op, text } from '../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
+import { type Client, op, text } from '../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.ts'
 
 const ignore = (): undefined => undefined
 

@@ -4,13 +4,13 @@ import { context, createTraceState, ROOT_CONTEXT, SpanKind, SpanStatusCode, trac
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { expect } from 'chai'
-import { type Client, connect, Peer } from '../../../lib/index.js'
-import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { root } from '../../support/built.js'
-import { bundled } from '../../support/children.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
+import { type Client, connect, Peer } from '../../../lib/index.ts'
+import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { root } from '../../support/built.ts'
+import { bundled } from '../../support/children.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
 
 const PARENT = {
   traceId: 'a'.repeat(32),

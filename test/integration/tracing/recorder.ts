@@ -1,7 +1,7 @@
 /** Subscribes to both tracing channels, as an application does, and records their messages. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { EventEmitter, once } from 'node:events'
-import type { CallSpan, LeaderSpan } from '../../../lib/index.js'
+import type { CallSpan, LeaderSpan } from '../../../lib/index.ts'
 
 export const TRACEPARENT = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'
 export const TRACESTATE = 'shop=7,other=a b'

@@ -4,9 +4,9 @@
  */
 import { once } from 'node:events'
 import { SimpleSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
-import { Peer } from '../../../lib/index.js'
-import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
+import { Peer } from '../../../lib/index.ts'
+import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
 
 const [one, two] = process.argv.slice(2).map(Number)
 const printer: SpanExporter = {

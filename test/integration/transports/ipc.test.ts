@@ -4,11 +4,11 @@ import { chmodSync, existsSync, lstatSync, mkdirSync, symlinkSync, writeFileSync
 import { connect } from 'node:net'
 import { join, sep } from 'node:path'
 import { expect } from 'chai'
-import { hasCode, type Transport } from '../../../lib/index.js'
-import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { runChecks } from '../../support/run-checks.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { hasCode, type Transport } from '../../../lib/index.ts'
+import { transportChecks } from '../../../lib/testing/compliance/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { runChecks } from '../../support/run-checks.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const posixOnly = process.platform !== 'win32'
 const root = testFolder()

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { Transport } from '../../../lib/index.js'
-import { ipc } from '../../../transports/ipc/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { tcpWithoutPsk } from '../../support/peers/secret-transports.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
+import type { Transport } from '../../../lib/index.ts'
+import { ipc } from '../../../transports/ipc/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { tcpWithoutPsk } from '../../support/peers/secret-transports.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 describe('the bytes of an incomplete frame are reported', () => {
   const secret = 'marker-secret-3f9a'

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { runChecks } from '../../support/run-checks.js'
+import { transportChecks } from '../../../lib/testing/compliance/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { runChecks } from '../../support/run-checks.ts'
 
 const portOf = (address: string) => Number(address.slice(address.lastIndexOf(':') + 1))
 

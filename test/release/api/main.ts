@@ -8,7 +8,7 @@ try {
   process.exit(2)
 }
 
-const { makeReport, REPORT_FILE } = await import('./report.js')
+const { makeReport, REPORT_FILE } = await import('./report.ts')
 const { text, problems } = makeReport()
 writeFileSync(REPORT_FILE, text)
 for (const problem of problems) console.error(problem)

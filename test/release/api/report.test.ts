@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.js'
+import { builtFile, root } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.ts'
 
 const NEVER_UNDEFINED = [
   // Refused at run time, because it is often an unset environment variable.

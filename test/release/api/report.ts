@@ -8,8 +8,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor'
-import { root } from '../../support/built.js'
-import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
 
 export const REPORT_FILE = fileURLToPath(new URL('vivarium.api.md', import.meta.url))
 

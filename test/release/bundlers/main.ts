@@ -7,10 +7,10 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { lowestRxjs, npmInstall, pack, writeApplication } from './project.js'
-import { installTools } from './tools.js'
-import { trials } from './trials.js'
+import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
+import { lowestRxjs, npmInstall, pack, writeApplication } from './project.ts'
+import { installTools } from './tools.ts'
+import { trials } from './trials.ts'
 
 const all = Object.keys(trials)
 const { values } = parseArgs({

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { transformSync } from 'esbuild'
-import { root } from '../../support/built.js'
+import { root } from '../../support/built.ts'
 
 const COMMAND_MS_MAX = 600_000
 const PRINT = 'tryFeatures().then(failures => console.log(JSON.stringify(failures)))'

@@ -1,8 +1,8 @@
 /** Installs the tools below node_modules/.cache, or finds them there. They take 430 MB, so they are no dependencies. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../../support/built.js'
-import { npmInstall } from './project.js'
+import { root } from '../../support/built.ts'
+import { npmInstall } from './project.ts'
 
 const VERSIONS = {
   '@vercel/ncc': '0.45.0',

@@ -10,9 +10,9 @@ import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
-import { builtFile, root } from '../../support/built.js'
-import { pack, run, write } from '../bundlers/project.js'
-import { makeSteps } from './steps.js'
+import { builtFile, root } from '../../support/built.ts'
+import { pack, run, write } from '../bundlers/project.ts'
+import { makeSteps } from './steps.ts'
 
 /** Tests call the command in their own process. The package exports nothing for that, so these are not bundled. */
 const OF_COMMAND = ['lib/cli/command-table', 'lib/cli/run', 'lib/cli/stop-signal']

@@ -5,12 +5,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { freePorts } from '../../support/free-ports.js'
-import { OF_READER } from '../../support/running-program.js'
-import { run, write } from '../bundlers/project.js'
-import { endAtFailure, eventually, Instance } from './instance.js'
-import { installExample } from './projects.js'
-import type { Trial } from './trials.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { OF_READER } from '../../support/running-program.ts'
+import { run, write } from '../bundlers/project.ts'
+import { endAtFailure, eventually, Instance } from './instance.ts'
+import { installExample } from './projects.ts'
+import type { Trial } from './trials.ts'
 
 const LIMIT = 20
 /** What a killed or frozen instance may have taken from the limit without using it. */

@@ -3,9 +3,9 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { build, type Plugin } from 'esbuild'
-import { root } from '../../support/built.js'
-import { run } from '../bundlers/project.js'
-import { install } from './projects.js'
+import { root } from '../../support/built.ts'
+import { run } from '../bundlers/project.ts'
+import { install } from './projects.ts'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 

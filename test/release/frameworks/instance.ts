@@ -1,8 +1,8 @@
 /** One instance of an example, through all its restarts. */
 import { Agent, request } from 'node:http'
 import { expect } from 'chai'
-import { RunningProgram } from '../../support/running-program.js'
-import { eventually as repeat } from '../../support/until.js'
+import { RunningProgram } from '../../support/running-program.ts'
+import { eventually as repeat } from '../../support/until.ts'
 
 const WAIT_MS = 120_000
 const CONNECTIONS = 24

@@ -1,7 +1,7 @@
 /** Jest's environment jsdom, which many projects with a user interface set for all their tests. */
 import { expect } from 'chai'
-import { run, write } from '../bundlers/project.js'
-import { install } from './projects.js'
+import { run, write } from '../bundlers/project.ts'
+import { install } from './projects.ts'
 
 const WORKS = `
 const { start } = require('vivarium')

@@ -2,8 +2,8 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { npmInstall, run, write } from '../bundlers/project.js'
-import { installExample } from './projects.js'
+import { npmInstall, run, write } from '../bundlers/project.ts'
+import { installExample } from './projects.ts'
 
 const NEST_11 = {
   '@nestjs/common': '11.2.14',

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { freePorts } from '../../support/free-ports.js'
-import { OF_READER } from '../../support/running-program.js'
-import { write } from '../bundlers/project.js'
-import { endAtFailure, eventually, Instance } from './instance.js'
-import { installExample } from './projects.js'
-import { nextOffline } from './trials.js'
+import { freePorts } from '../../support/free-ports.ts'
+import { OF_READER } from '../../support/running-program.ts'
+import { write } from '../bundlers/project.ts'
+import { endAtFailure, eventually, Instance } from './instance.ts'
+import { installExample } from './projects.ts'
+import { nextOffline } from './trials.ts'
 
 export function describeNextDev(): void {
   describe('Next.js in development', () => {

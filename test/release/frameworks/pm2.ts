@@ -9,12 +9,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { OF_READER } from '../../support/running-program.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { until } from '../../support/until.js'
-import { install } from './projects.js'
+import { root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { OF_READER } from '../../support/running-program.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
+import { install } from './projects.ts'
 
 const [shipped] = createRequire(import.meta.url)(join(root, 'examples/deploy/ecosystem.config.cjs')).apps
 const [withStore] = createRequire(import.meta.url)(join(root, 'examples/deploy/pm2.config.cjs')).apps

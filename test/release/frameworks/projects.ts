@@ -2,9 +2,9 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { root } from '../../support/built.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import { npmInstall, pack } from '../bundlers/project.js'
+import { root } from '../../support/built.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { npmInstall, pack } from '../bundlers/project.ts'
 
 let tarball: Promise<string> | undefined
 let former: string | undefined

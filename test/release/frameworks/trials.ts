@@ -7,7 +7,7 @@
  */
 import { renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { write } from '../bundlers/project.js'
+import { write } from '../bundlers/project.ts'
 
 export interface Trial {
   /** From the root of the repository. Its script `build` runs, if it has one. */

@@ -3,11 +3,11 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { build } from 'esbuild'
-import { root } from '../../support/built.js'
-import { run } from '../bundlers/project.js'
-import { install as installNode } from '../node-versions/install.js'
-import { VERSIONS } from '../node-versions/selection.js'
-import { install } from './projects.js'
+import { root } from '../../support/built.ts'
+import { run } from '../bundlers/project.ts'
+import { install as installNode } from '../node-versions/install.ts'
+import { VERSIONS } from '../node-versions/selection.ts'
+import { install } from './projects.ts'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 

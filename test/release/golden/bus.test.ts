@@ -1,11 +1,11 @@
 /** The znodes and frames of a bus as release 0.4 writes them. An instance of that release runs beside later ones. */
 import { expect } from 'chai'
-import { text } from '../../../lib/index.js'
-import { PING } from '../../../lib/recipes/bus/frames.js'
-import { shareOf } from '../../../lib/recipes/bus/owners.js'
-import { Bus } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { earlierInstance, ID } from './earlier-instance.js'
+import { text } from '../../../lib/index.ts'
+import { PING } from '../../../lib/recipes/bus/frames.ts'
+import { shareOf } from '../../../lib/recipes/bus/owners.ts'
+import { Bus } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { earlierInstance, ID } from './earlier-instance.ts'
 
 const MEMBER = '_c_1b4e28ba-2fa1-41d2-a83f-0016d3cca427-member-0000000000'
 const LOCK = '_c_6fa459ea-ee8a-4ca4-a94e-db77e160355e-lock-0000000000'

@@ -1,6 +1,6 @@
 /** Data of znodes as the codec `cbor` wrote them. Every later release reads them, and writes the same bytes. */
 import { expect } from 'chai'
-import { cbor } from '../../../lib/index.js'
+import { cbor } from '../../../lib/index.ts'
 
 const samples: [release: string, value: unknown, bytes: string][] = [
   [

@@ -1,6 +1,6 @@
 /** JSON with a stored default, as 0.12 has written it for `{ host: 'a' }`. Never change these bytes. */
 import { expect } from 'chai'
-import { json, Peer, settings, text } from '../../../lib/index.js'
+import { json, Peer, settings, text } from '../../../lib/index.ts'
 
 const STORED = '{"host":"a",\t \t"retries":2}'
 

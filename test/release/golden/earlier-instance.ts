@@ -1,9 +1,9 @@
 /** An instance of a bus as release 0.4 runs it. A test gives it the frames to send, and reads those that it got. */
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { text } from '../../../lib/index.js'
-import { busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
-import type { Connection } from '../../../lib/platform/transport/transport.js'
-import type { Ensemble } from '../../../lib/testing/index.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { text } from '../../../lib/index.ts'
+import { busNetworkOf } from '../../../lib/platform/transport/bus-network.ts'
+import type { Connection } from '../../../lib/platform/transport/transport.ts'
+import type { Ensemble } from '../../../lib/testing/index.ts'
 
 export const ID = 'ffffffffffffffff'
 const KEY = '00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff'

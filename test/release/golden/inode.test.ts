@@ -2,9 +2,9 @@
 import { cpSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/index.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import type { PeerId } from '../../../lib/index.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const GOLDEN = '9d8de65a6835a0000505dbe062756fa1 10010635 1799136611765705232\n'
 const [INCARNATION] = GOLDEN.split(' ')

@@ -1,6 +1,6 @@
 /** The frame by which a member tells the others that it has served `changes$`. */
 import { expect } from 'chai'
-import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.js'
+import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.ts'
 
 const FRAME = Buffer.concat([Buffer.from('564956410a01', 'hex'), Buffer.from('{"keepsLog":true}')])
 

@@ -1,12 +1,12 @@
 /** What a lossy restore leaves in a record and in a token. Never change these texts: later releases must read them. */
 import { expect } from 'chai'
-import { withLosses } from '../../../lib/fleet/store/losses.js'
-import { decodeRecord, haveAllWaited } from '../../../lib/fleet/store/record.js'
-import { endedRecord } from '../../../lib/fleet/store/survivor-rules.js'
-import { successorOf } from '../../../lib/model/members/lineage.js'
-import { LOSSES_MAX } from '../../../lib/model/messages/durability.js'
-import { formatZxid, zxid } from '../../../lib/model/zxid.js'
-import { partsOf, positionOf } from '../../../lib/recipes/topic/topic-position.js'
+import { withLosses } from '../../../lib/fleet/store/losses.ts'
+import { decodeRecord, haveAllWaited } from '../../../lib/fleet/store/record.ts'
+import { endedRecord } from '../../../lib/fleet/store/survivor-rules.ts'
+import { successorOf } from '../../../lib/model/members/lineage.ts'
+import { LOSSES_MAX } from '../../../lib/model/messages/durability.ts'
+import { formatZxid, zxid } from '../../../lib/model/zxid.ts'
+import { partsOf, positionOf } from '../../../lib/recipes/topic/topic-position.ts'
 
 const RECORD =
   '{"format":1,"generation":1,"list":{"version":{"epoch":20,"counter":1},"members":[],' +

@@ -1,10 +1,10 @@
 /** The frames of a limiter with `durable: false` as release 0.4 sends them, during a rollout also to later releases. */
 import { expect } from 'chai'
-import { RateLimiter } from '../../../lib/recipes/index.js'
-import { slotOf } from '../../../lib/recipes/rate-limiter/memory/key-counts.js'
-import { SlotOwners } from '../../../lib/recipes/rate-limiter/memory/slot-owners.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { earlierInstance, ID } from './earlier-instance.js'
+import { RateLimiter } from '../../../lib/recipes/index.ts'
+import { slotOf } from '../../../lib/recipes/rate-limiter/memory/key-counts.ts'
+import { SlotOwners } from '../../../lib/recipes/rate-limiter/memory/slot-owners.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { earlierInstance, ID } from './earlier-instance.ts'
 
 const ownerOf = (key: string, ids: string[]) => new SlotOwners(ids[0]!, ids).of(slotOf(key), [])
 

@@ -1,8 +1,8 @@
 /** What members write about nodes. nodes.record is the decrypted record of three members on two nodes. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import { decodeRecord } from '../../../lib/fleet/store/record.js'
-import { decodeNotice, encodeNotice } from '../../../lib/platform/transport/autopilot-notice.js'
+import { decodeRecord } from '../../../lib/fleet/store/record.ts'
+import { decodeNotice, encodeNotice } from '../../../lib/platform/transport/autopilot-notice.ts'
 
 const NOTICE = Buffer.concat([
   Buffer.from('564956410901', 'hex'),

@@ -2,8 +2,8 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Peer } from '../../../lib/index.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 describe('a golden directory that has proved to be an old copy', () => {
   it('stays refused', async () => {

@@ -1,9 +1,9 @@
 /** The short-lived znodes of recipes as release 0.5 writes them. Its processes run beside later ones. */
 import { expect } from 'chai'
-import { type Client, text } from '../../../lib/index.js'
-import { Counter, Queue } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
+import { type Client, text } from '../../../lib/index.ts'
+import { Counter, Queue } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
 
 const RECEIPT = '/jobs/puts/1b4e28ba-2fa1-41d2-a83f-0016d3cca427'
 

@@ -1,9 +1,9 @@
 /** Optional fields of the record in a store: `end`, also as 0.4 and 0.5 write it, a voter's `address`, and `timeline`. */
 import { expect } from 'chai'
-import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.js'
-import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.js'
-import { bootstrapIdField } from '../../../lib/model/members/lineage.js'
-import { zxid } from '../../../lib/model/zxid.js'
+import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.ts'
+import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.ts'
+import { bootstrapIdField } from '../../../lib/model/members/lineage.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
 
 const BEFORE_END =
   '{"format":1,"generation":3,"list":{"version":{"epoch":5,"counter":1},"members":[{"id":1,"address":"a:1",' +

@@ -1,9 +1,9 @@
 /** The state of a schedule as releases write it. Processes of several releases take turns with one schedule. */
 import { expect } from 'chai'
 import { BehaviorSubject } from 'rxjs'
-import { text } from '../../../lib/index.js'
-import { Schedule } from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
+import { text } from '../../../lib/index.ts'
+import { Schedule } from '../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
 
 const STATE =
   '"since":60000,"cron":"0 0 1 1 *","timeZone":"UTC",' +

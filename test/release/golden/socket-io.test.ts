@@ -3,11 +3,11 @@ import { createServer } from 'node:http'
 import { expect } from 'chai'
 import { Server } from 'socket.io'
 import { Adapter } from 'socket.io-adapter'
-import { createAdapter } from '../../../lib/integrations/socket.io/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { refused } from '../../support/refusal.js'
-import { earlierInstance } from './earlier-instance.js'
+import { createAdapter } from '../../../lib/integrations/socket.io/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { refused } from '../../support/refusal.ts'
+import { earlierInstance } from './earlier-instance.ts'
 
 /** The subject of the namespace `/`, and the id of the earlier instance's server. */
 const [ROOT, UID] = ['il7asoJjJEMhngUeSt4tHV', '0123456789abcdef']

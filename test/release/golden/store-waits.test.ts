@@ -1,11 +1,11 @@
 /** The bytes by which an answer waits for the store. Never change them: later releases must read them. */
 import { expect } from 'chai'
-import { DONE, errorResponse, type Response } from '../../../lib/model/messages/response.js'
-import { zxid } from '../../../lib/model/zxid.js'
-import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.js'
-import { requestTrailer } from '../../../lib/zookeeper/jute/extensions.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import { readRequest, writeResponse } from '../../../lib/zookeeper/server/wire-frames.js'
+import { DONE, errorResponse, type Response } from '../../../lib/model/messages/response.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { decodeReportFrame, encodeReportFrame } from '../../../lib/platform/transport/report-frame.ts'
+import { requestTrailer } from '../../../lib/zookeeper/jute/extensions.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
+import { readRequest, writeResponse } from '../../../lib/zookeeper/server/wire-frames.ts'
 
 /** xid 1, delete, `/a`, any version. */
 const DELETE = '0000000100000002000000022f61ffffffff'

@@ -2,8 +2,8 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, syncFolder, text } from '../../../lib/index.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { Peer, syncFolder, text } from '../../../lib/index.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const [ROOT, NAME, VALUE] = ['AdDqaWhpYyymnaJR8k4kDQ', 'YCWhIjbuVLrOtIszXFqOVP', 'a4ayc_80_OGda4BO_1o_V0']
 

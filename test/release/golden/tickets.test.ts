@@ -1,7 +1,7 @@
 /** The tickets of `update` and `transact`, as each release writes and reads them. */
 import { expect } from 'chai'
-import { text } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
+import { text } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
 
 const QUEUE = '/zookeeper/vivarium-tickets-61d20090'
 

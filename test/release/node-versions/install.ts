@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { root } from '../../support/built.js'
+import { root } from '../../support/built.ts'
 
 const run = promisify(execFile)
 const INSTALL_MS_MAX = 300_000

@@ -7,8 +7,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
 const { exports, bin, version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))

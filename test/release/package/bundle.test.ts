@@ -4,10 +4,10 @@ import { createRequire } from 'node:module'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
 import { type BuildOptions, build } from 'esbuild'
-import { builtFile, root } from '../../support/built.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import type { Failures } from '../bundlers/application.js'
-import { run, writeApplication } from '../bundlers/project.js'
+import { builtFile, root } from '../../support/built.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import type { Failures } from '../bundlers/application.ts'
+import { run, writeApplication } from '../bundlers/project.ts'
 
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 

@@ -5,9 +5,9 @@
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import { expect } from 'chai'
-import { sourcesIn } from '../../architecture/source-files.js'
-import { importsOf, maskCommentsAndStrings } from '../../architecture/source-text.js'
-import { builtFile } from '../../support/built.js'
+import { sourcesIn } from '../../architecture/source-files.ts'
+import { importsOf, maskCommentsAndStrings } from '../../architecture/source-text.ts'
+import { builtFile } from '../../support/built.ts'
 
 const EXPORT = /^export (?:declare )?(?:abstract )?(function|const|class|interface|type) ([\w$]+)/
 

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
+import { builtFile } from '../../support/built.ts'
 
 const built = (...path: string[]) => JSON.stringify(pathToFileURL(builtFile('modules', 'lib', ...path)).href)
 

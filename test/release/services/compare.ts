@@ -1,7 +1,7 @@
 /** Judges which requests of a service are worse on one build than on another. */
-import type { Build } from './builds.js'
-import { type Figures, runService } from './run-service.js'
-import type { Service } from './service.js'
+import type { Build } from './builds.ts'
+import { type Figures, runService } from './run-service.ts'
+import type { Service } from './service.ts'
 
 /** Runs the service. Each round has other arrivals and other delays of the network. */
 export type Runner = (round: number) => Promise<readonly Figures[]>

@@ -8,12 +8,12 @@
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { loadBuild, RELEASES } from './builds.js'
-import { findWorse, runnerOf } from './compare.js'
-import type { Figures } from './run-service.js'
-import { drawService, type Load } from './service.js'
-import { tradeOffFor } from './trade-offs.js'
+import { removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
+import { loadBuild, RELEASES } from './builds.ts'
+import { findWorse, runnerOf } from './compare.ts'
+import type { Figures } from './run-service.ts'
+import { drawService, type Load } from './service.ts'
+import { tradeOffFor } from './trade-offs.ts'
 
 const { values: options } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
 /** What a service does for one request. It may use only the API of the oldest release in builds.ts. */
-import type { Client } from '../../../lib/index.js'
-import type { Queue } from '../../../lib/recipes/index.js'
-import type { Build } from './builds.js'
+import type { Client } from '../../../lib/index.ts'
+import type { Queue } from '../../../lib/recipes/index.ts'
+import type { Build } from './builds.ts'
 
 export interface Job {
   readonly id: number

@@ -4,10 +4,10 @@
  * - The requests and their times depend only on the seed. They do not wait for each other, so a backlog can grow.
  * - The requests of an instance that dies do not count.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Build } from './builds.js'
-import { type Job, requests } from './requests.js'
-import type { Service } from './service.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Build } from './builds.ts'
+import { type Job, requests } from './requests.ts'
+import type { Service } from './service.ts'
 
 export interface Figures {
   readonly count: number

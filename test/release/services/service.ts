@@ -1,6 +1,6 @@
 /** Draws a service from a seed: two or three kinds of requests that share znodes or recipes, and one event. */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Kind } from './requests.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Kind } from './requests.ts'
 
 export interface Load {
   readonly kind: Kind

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { type Build, loadBuild } from './builds.js'
-import { findWorse, isWorse, runnerOf, seedOfRound } from './compare.js'
-import type { Figures } from './run-service.js'
-import { drawService } from './service.js'
-import { tradeOffFor } from './trade-offs.js'
+import { removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
+import { type Build, loadBuild } from './builds.ts'
+import { findWorse, isWorse, runnerOf, seedOfRound } from './compare.ts'
+import type { Figures } from './run-service.ts'
+import { drawService } from './service.ts'
+import { tradeOffFor } from './trade-offs.ts'
 
 describe('the comparison of services', () => {
   const USUAL: Figures = { count: 100, failed: 0, medianMs: 10, p90Ms: 100 }

@@ -1,7 +1,7 @@
 /** The requests that may be worse than in a release. Each entry has its reason, and limits how much worse. */
-import type { Kind } from './requests.js'
-import type { Figures } from './run-service.js'
-import type { Load, Service } from './service.js'
+import type { Kind } from './requests.ts'
+import type { Figures } from './run-service.ts'
+import type { Load, Service } from './service.ts'
 
 export interface Finding {
   readonly release: string

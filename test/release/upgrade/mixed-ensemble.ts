@@ -2,8 +2,8 @@
 import { EventEmitter, once } from 'node:events'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { Peer, PeerOptions } from '../../../lib/index.js'
-import type { Release } from './releases.js'
+import type { Peer, PeerOptions } from '../../../lib/index.ts'
+import type { Release } from './releases.ts'
 
 export const IDS = [1, 2, 3]
 const WRITES_PER_STEP = 5

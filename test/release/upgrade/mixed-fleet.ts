@@ -1,9 +1,9 @@
 /** A mixed ensemble with `join`, `autopilot` and a secret. Its numbers are those of machines, and no member ids. */
 import { setTimeout } from 'node:timers/promises'
 import { filter, firstValueFrom } from 'rxjs'
-import type { PeerOptions } from '../../../lib/index.js'
-import { MixedEnsemble } from './mixed-ensemble.js'
-import type { Release } from './releases.js'
+import type { PeerOptions } from '../../../lib/index.ts'
+import { MixedEnsemble } from './mixed-ensemble.ts'
+import type { Release } from './releases.ts'
 
 const SECRET = 'the secret of both releases, long enough'
 /** A machine that pauses must not end a graceful leave. */

@@ -2,12 +2,12 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { BehaviorSubject, firstValueFrom, type Observable } from 'rxjs'
-import { Counter, Schedule } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { FORMER_RELEASE } from '../former/exceptions.js'
-import { buildRelease, hasCommit } from './releases.js'
+import { Counter, Schedule } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { FORMER_RELEASE } from '../former/exceptions.ts'
+import { buildRelease, hasCommit } from './releases.ts'
 
 const MINUTE = 60_000
 

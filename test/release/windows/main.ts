@@ -10,9 +10,9 @@ import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
-import { root } from '../../support/built.js'
-import { binaryOf } from '../node-versions/install.js'
-import { Wine } from './wine.js'
+import { root } from '../../support/built.ts'
+import { binaryOf } from '../node-versions/install.ts'
+import { Wine } from './wine.ts'
 
 /** Two levels below the root, as test/support/built.ts expects of itself. */
 const COMPILED = 'dist/windows'

@@ -14,11 +14,11 @@ import { adminHandler } from 'vivarium/http'
 import { openStore } from 'vivarium/store'
 import { storeChecks } from 'vivarium/testing/compliance'
 import { ipc } from 'vivarium/transports/ipc'
-import { builtFile, root } from '../../support/built.js'
-import { freePorts } from '../../support/free-ports.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { MEMBER_OUTPUT, memberProgram } from '../member-program.js'
+import { builtFile, root } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { MEMBER_OUTPUT, memberProgram } from '../member-program.ts'
 
 const COMMAND = builtFile('lib', 'cli', 'main.js')
 

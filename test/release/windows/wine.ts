@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { temporaryFolder } from '../../support/temporary-folders.js'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
 
 export class Wine {
   readonly #folder = temporaryFolder()

@@ -1,6 +1,6 @@
 /** Sums up many runs: violations with the command that repeats each, totals, and faults by kind. */
-import { requiredCells } from './coverage.js'
-import { commandOf, type JobResult } from './job.js'
+import { requiredCells } from './coverage.ts'
+import { commandOf, type JobResult } from './job.ts'
 
 const titles = {
   members: 'changing members: ',

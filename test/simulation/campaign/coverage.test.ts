@@ -1,14 +1,14 @@
 /** The table of required cells is complete, and the counted events are those of a run. */
 import { expect } from 'chai'
-import { clockFaultKinds } from '../faults/clock-faults.js'
-import { networkFaultKinds } from '../faults/network-faults.js'
-import { processFaultKinds } from '../faults/process-faults.js'
-import { run } from '../run.js'
-import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'
-import { crashPoints } from '../world/crash-points.js'
-import { BUDGET, shortOf } from './budget.js'
-import { coveredFaults, impossible, phases, requiredCells, roles, UNREACHED } from './coverage.js'
-import { seek } from './seek.js'
+import { clockFaultKinds } from '../faults/clock-faults.ts'
+import { networkFaultKinds } from '../faults/network-faults.ts'
+import { processFaultKinds } from '../faults/process-faults.ts'
+import { run } from '../run.ts'
+import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.ts'
+import { crashPoints } from '../world/crash-points.ts'
+import { BUDGET, shortOf } from './budget.ts'
+import { coveredFaults, impossible, phases, requiredCells, roles, UNREACHED } from './coverage.ts'
+import { seek } from './seek.ts'
 
 describe('coverage of faults', function () {
   this.timeout(60_000)

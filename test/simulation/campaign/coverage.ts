@@ -5,12 +5,12 @@
  * - Every cell is either required, or impossible for a reason given here.
  * - A campaign that leaves a required cell empty has not tested what it should.
  */
-import type { PeerPhase } from '../../../lib/core/peer-status.js'
-import type { RoleName } from '../../../lib/model/messages/messages.js'
-import { diskFaultKinds, familyFaultKinds, faultKinds } from '../scenario.js'
-import { crashPoints } from '../world/crash-points.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
+import type { PeerPhase } from '../../../lib/core/peer-status.ts'
+import type { RoleName } from '../../../lib/model/messages/messages.ts'
+import { diskFaultKinds, familyFaultKinds, faultKinds } from '../scenario.ts'
+import { crashPoints } from '../world/crash-points.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
 
 export const phases: readonly PeerPhase[] = ['election', 'discovery', 'synchronization', 'broadcast']
 export type Role = RoleName | 'down'

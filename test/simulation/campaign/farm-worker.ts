@@ -1,5 +1,5 @@
 /** One process of farm.ts: receives a job and sends its result. It ends with its channel. */
-import { type Job, runJob } from './job.js'
+import { type Job, runJob } from './job.ts'
 
 process.on('message', (job: Job) => {
   const before = process.cpuUsage()

@@ -8,8 +8,8 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { FROM_SOURCES } from '../../support/children.js'
-import type { Job, JobResult } from './job.js'
+import { FROM_SOURCES } from '../../support/children.ts'
+import type { Job, JobResult } from './job.ts'
 
 /** The objects of an event die young. A large nursery avoids copying them. */
 const NURSERY_MB = 32

@@ -1,7 +1,7 @@
 /** One run and its result as plain data, which can be sent to another process or kept in a file. */
 import { relative } from 'node:path'
-import { runSeed } from '../fleet/store/random/run-seed.js'
-import { hostRun } from '../host/host-run.js'
+import { runSeed } from '../fleet/store/random/run-seed.ts'
+import { hostRun } from '../host/host-run.ts'
 import {
   type ChannelKind,
   type HostScenario,
@@ -9,22 +9,22 @@ import {
   hostModes,
   hostScenarioOf,
   asBefore as hostsAsBefore,
-} from '../host/host-scenario.js'
-import { hostMutants } from '../host/mutants/host-mutants.js'
-import { changingMembersOf, MEMBERS } from '../members/member-scenario.js'
-import { mutants } from '../mutants/mutants.js'
-import type { Depth, Outcome } from '../outcome.js'
-import { recipeMutants } from '../recipes/recipe-mutants.js'
-import { recipeRun } from '../recipes/recipe-run.js'
+} from '../host/host-scenario.ts'
+import { hostMutants } from '../host/mutants/host-mutants.ts'
+import { changingMembersOf, MEMBERS } from '../members/member-scenario.ts'
+import { mutants } from '../mutants/mutants.ts'
+import type { Depth, Outcome } from '../outcome.ts'
+import { recipeMutants } from '../recipes/recipe-mutants.ts'
+import { recipeRun } from '../recipes/recipe-run.ts'
 import {
   type RecipeScenario,
   type RecipeScenarioChange,
   recipeScenarioOf,
   asBefore as recipesAsBefore,
-} from '../recipes/recipe-scenario.js'
-import { run } from '../run.js'
-import { asBefore, changeScenario, modes, type Scenario, type ScenarioChange, scenarioOf } from '../scenario.js'
-import { seek } from './seek.js'
+} from '../recipes/recipe-scenario.ts'
+import { run } from '../run.ts'
+import { asBefore, changeScenario, modes, type Scenario, type ScenarioChange, scenarioOf } from '../scenario.ts'
+import { seek } from './seek.ts'
 
 export interface Job {
   readonly seed: number

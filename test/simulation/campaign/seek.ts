@@ -4,14 +4,14 @@
  * - For a named point, the first peer that passes it crashes there.
  */
 
-import { moments } from '../faults/aim.js'
-import { type ClockFault, clockFaultKinds } from '../faults/clock-faults.js'
-import { type NetworkFault, networkFaultKinds } from '../faults/network-faults.js'
-import { type ProcessFault, processFaultKinds } from '../faults/process-faults.js'
-import type { FamilyPlan } from '../faults/strikes.js'
-import { diskFaultKinds, type FaultKind, faultKinds, type ScenarioChange } from '../scenario.js'
-import { crashPoints } from '../world/crash-points.js'
-import { requiredCells } from './coverage.js'
+import { moments } from '../faults/aim.ts'
+import { type ClockFault, clockFaultKinds } from '../faults/clock-faults.ts'
+import { type NetworkFault, networkFaultKinds } from '../faults/network-faults.ts'
+import { type ProcessFault, processFaultKinds } from '../faults/process-faults.ts'
+import type { FamilyPlan } from '../faults/strikes.ts'
+import { diskFaultKinds, type FaultKind, faultKinds, type ScenarioChange } from '../scenario.ts'
+import { crashPoints } from '../world/crash-points.ts'
+import { requiredCells } from './coverage.ts'
 
 /** @throws if the cell is not a required one. */
 export function seek(cell: string): ScenarioChange {

@@ -1,11 +1,11 @@
 /** Shrinking removes what a violation does not need, and the rest still violates the same row. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import { testFolder } from '../../support/temporary-folders.js'
-import { readKills } from '../mutants/run/kills.js'
-import { type Job, type JobResult, runJob, scenarioOfJob } from './job.js'
-import { jobOf, saveRegression } from './regression.js'
-import { type RunJobs, type Shrunk, shrink } from './shrink.js'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { readKills } from '../mutants/run/kills.ts'
+import { type Job, type JobResult, runJob, scenarioOfJob } from './job.ts'
+import { jobOf, saveRegression } from './regression.ts'
+import { type RunJobs, type Shrunk, shrink } from './shrink.ts'
 
 /** Runs the jobs in this process, one after another. */
 const here: RunJobs = async (jobs, done) => {

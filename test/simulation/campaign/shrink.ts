@@ -5,11 +5,11 @@
  * - Of runs tried in parallel, the first in order counts. So the number of processes matters only when time is short.
  * Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input".
  */
-import type { HostScenario } from '../host/host-scenario.js'
-import type { RecipeScenario } from '../recipes/recipe-scenario.js'
-import type { Scenario } from '../scenario.js'
-import { type Job, type JobResult, scenarioOfJob } from './job.js'
-import { smaller, smallerOfHosts } from './smaller.js'
+import type { HostScenario } from '../host/host-scenario.ts'
+import type { RecipeScenario } from '../recipes/recipe-scenario.ts'
+import type { Scenario } from '../scenario.ts'
+import { type Job, type JobResult, scenarioOfJob } from './job.ts'
+import { smaller, smallerOfHosts } from './smaller.ts'
 
 type AnyScenario = Scenario | HostScenario | RecipeScenario
 

@@ -1,7 +1,7 @@
 /** Variants of a scenario that are smaller in one respect: fewer clients, less time or fewer peers. */
-import type { HostScenario } from '../host/host-scenario.js'
-import type { RecipeScenario } from '../recipes/recipe-scenario.js'
-import type { Scenario } from '../scenario.js'
+import type { HostScenario } from '../host/host-scenario.ts'
+import type { RecipeScenario } from '../recipes/recipe-scenario.ts'
+import type { Scenario } from '../scenario.ts'
 
 /** What the scenarios of both depths have. */
 type Extent = Pick<Scenario, 'clients' | 'pipelining' | 'durationMs'>

@@ -4,18 +4,18 @@
  * - The clocks of the two threads have different origins.
  * - The clients end with the process, and get CLOSED.
  */
-import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { PeerHost } from '../../../lib/host/peer-host.js'
-import { attachBusNetwork, busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { backlogLimits } from '../../../lib/thread/backlog.js'
-import { ChannelServer } from '../../../lib/thread/channel-server.js'
-import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/thread/mailbox.js'
-import { ThreadChannels } from '../../../lib/thread/thread-channels.js'
+import { type Client, openClient } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { PeerHost } from '../../../lib/host/peer-host.ts'
+import { attachBusNetwork, busNetworkOf } from '../../../lib/platform/transport/bus-network.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import { backlogLimits } from '../../../lib/thread/backlog.ts'
+import { ChannelServer } from '../../../lib/thread/channel-server.ts'
+import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/thread/mailbox.ts'
+import { ThreadChannels } from '../../../lib/thread/thread-channels.ts'
 
 /** Mean time of a message between two threads. */
 const CROSSING_MS = 0.2

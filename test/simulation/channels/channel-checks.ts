@@ -1,9 +1,9 @@
 /** Checks of applications that have a process or a thread of their own. */
-import { Violation } from '../checkers/violation.js'
-import type { SessionHistory } from '../host/checkers/session-history.js'
-import type { StreamHistory } from '../host/checkers/stream-history.js'
-import type { Site } from '../host/site.js'
-import { WireSite } from './wire-site.js'
+import { Violation } from '../checkers/violation.ts'
+import type { SessionHistory } from '../host/checkers/session-history.ts'
+import type { StreamHistory } from '../host/checkers/stream-history.ts'
+import type { Site } from '../host/site.ts'
+import { WireSite } from './wire-site.ts'
 
 /** R3, when all clients are closed. */
 export function leftAt(site: Site): void {

@@ -3,19 +3,19 @@
  * A client lives on a machine of its own, or in the process of a member. Then `partition`, `pause` and `kill` of
  * that member apply to it.
  */
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { type EnsembleOptions, resolveEnsembleOptions } from '../../../lib/testing/ensemble-options.js'
-import { Ensemble, startEnsemble } from '../../../lib/testing/open-ensemble.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Driver } from '../../../lib/testing/virtual/driver.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.js'
-import { ApplicationThread } from './application-thread.js'
-import { ClientMachine } from './client-machine.js'
-import { clientPort } from './client-ports.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { type EnsembleOptions, resolveEnsembleOptions } from '../../../lib/testing/ensemble-options.ts'
+import { Ensemble, startEnsemble } from '../../../lib/testing/open-ensemble.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Driver } from '../../../lib/testing/virtual/driver.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.ts'
+import { ApplicationThread } from './application-thread.ts'
+import { ClientMachine } from './client-machine.ts'
+import { clientPort } from './client-ports.ts'
 
 /** Like `openEnsemble`. */
 export function openChannelEnsemble(size: number, options: EnsembleOptions = {}): Promise<ChannelEnsemble> {

@@ -1,12 +1,12 @@
 /** What a run with `channel` changes: where its applications run, and the options of its peers. */
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { HostScenario } from '../host/host-scenario.js'
-import type { Site } from '../host/site.js'
-import { clientPort } from './client-ports.js'
-import { ThreadSite } from './thread-site.js'
-import { WireSite } from './wire-site.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { HostScenario } from '../host/host-scenario.ts'
+import type { Site } from '../host/site.ts'
+import { clientPort } from './client-ports.ts'
+import { ThreadSite } from './thread-site.ts'
+import { WireSite } from './wire-site.ts'
 
 type Scenario = Pick<HostScenario, 'seed' | 'channel' | 'clients' | 'drift' | 'networkMs'>
 

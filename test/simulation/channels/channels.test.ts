@@ -1,7 +1,7 @@
 /** A few seeds over each channel. The tests of hosts and of recipes run the mutants. */
 import { expect } from 'chai'
-import { runJob } from '../campaign/job.js'
-import { channelKinds } from '../host/host-scenario.js'
+import { runJob } from '../campaign/job.ts'
+import { channelKinds } from '../host/host-scenario.ts'
 
 describe('simulation of channels', function () {
   this.timeout(120_000)

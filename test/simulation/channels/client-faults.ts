@@ -1,11 +1,11 @@
 /** Faults that are aimed at one application. Each ends by itself, or with `heal`. */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import { type ClientFaultKind, clientFaultKinds } from '../host/host-scenario.js'
-import type { Site } from '../host/site.js'
-import type { Way } from './client-machine.js'
-import { WireSite } from './wire-site.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import { type ClientFaultKind, clientFaultKinds } from '../host/host-scenario.ts'
+import type { Site } from '../host/site.ts'
+import type { Way } from './client-machine.ts'
+import { WireSite } from './wire-site.ts'
 
 const threadFaultKinds = ['stallClient', 'stallClient', 'isolateItsPeer'] as const
 

@@ -3,17 +3,17 @@
  * - Peer 2 has the name `zk2` and the address 10.0.0.2. The name `zk` has the addresses of all peers.
  * - A dial is refused where no peer runs. It gets no answer over a cut route, or from a failed machine.
  */
-import type { Client } from '../../../lib/client/client.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.js'
-import { openConnection } from '../../../lib/zookeeper/client/open-connection.js'
-import type { SocketHandlers, WireSocket } from '../../../lib/zookeeper/client/wire-dependencies.js'
-import { clientPort, clientPortOf } from './client-ports.js'
-import { RETRANSMIT_MS, type Route, VirtualSocket } from './virtual-socket.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.ts'
+import { openConnection } from '../../../lib/zookeeper/client/open-connection.ts'
+import type { SocketHandlers, WireSocket } from '../../../lib/zookeeper/client/wire-dependencies.ts'
+import { clientPort, clientPortOf } from './client-ports.ts'
+import { RETRANSMIT_MS, type Route, VirtualSocket } from './virtual-socket.ts'
 
 export type Way = 'to' | 'from'
 

@@ -3,10 +3,10 @@
  * It is made for the first client, and closes with its host.
  */
 
-import { clientPortDependencies } from '../../../lib/compose.js'
-import type { PeerHost } from '../../../lib/host/peer-host.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { ClientPort } from '../../../lib/zookeeper/server/client-port.js'
+import { clientPortDependencies } from '../../../lib/compose.ts'
+import type { PeerHost } from '../../../lib/host/peer-host.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { ClientPort } from '../../../lib/zookeeper/server/client-port.ts'
 
 export const sasl = { username: 'carol', password: 'c' }
 /** The option that the peers need. */

@@ -1,16 +1,16 @@
 /** L19: instances that share a znode all make progress with `update` and `transact`. The round trip is 2 ms. */
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import { copyFromEnsemble } from '../../../lib/cli/migration/ensemble-reader.js'
-import { Tickets } from '../../../lib/client/calls/tickets.js'
-import { type Client, type ClientOptions, json, Permission, raw, text } from '../../../lib/index.js'
-import { joinPath } from '../../../lib/model/tree/path.js'
-import { isTicketPath, queueOf } from '../../../lib/model/tree/ticket-paths.js'
-import type { EnsembleOptions } from '../../../lib/testing/index.js'
-import { record, upTo } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { type ChannelEnsemble, openChannelEnsemble } from './channel-ensemble.js'
+import { copyFromEnsemble } from '../../../lib/cli/migration/ensemble-reader.ts'
+import { Tickets } from '../../../lib/client/calls/tickets.ts'
+import { type Client, type ClientOptions, json, Permission, raw, text } from '../../../lib/index.ts'
+import { joinPath } from '../../../lib/model/tree/path.ts'
+import { isTicketPath, queueOf } from '../../../lib/model/tree/ticket-paths.ts'
+import type { EnsembleOptions } from '../../../lib/testing/index.ts'
+import { record, upTo } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { type ChannelEnsemble, openChannelEnsemble } from './channel-ensemble.ts'
 
 type Call = () => Promise<unknown>
 type Numbers = Client<number>

@@ -1,14 +1,14 @@
 /** A client of `connect` while members fail, with the default timeouts of peers and sessions, on virtual time. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { json } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import type { EnsembleOptions } from '../../../lib/testing/index.js'
-import { Handshake } from '../../../lib/zookeeper/client/handshake.js'
-import { record } from '../../support/peers/observations.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { type ChannelEnsemble, openChannelEnsemble } from './channel-ensemble.js'
-import { unconfirmedHeartbeat } from './channel-mutants.js'
+import type { Client } from '../../../lib/index.ts'
+import { json } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import type { EnsembleOptions } from '../../../lib/testing/index.ts'
+import { Handshake } from '../../../lib/zookeeper/client/handshake.ts'
+import { record } from '../../support/peers/observations.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { type ChannelEnsemble, openChannelEnsemble } from './channel-ensemble.ts'
+import { unconfirmedHeartbeat } from './channel-mutants.ts'
 
 const MOVED = ['connected', 'connecting', 'connected']
 

@@ -1,12 +1,12 @@
 /** An application in the main thread of a process whose peer has a thread of its own. */
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Site } from '../host/site.js'
-import { ApplicationThread } from './application-thread.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { Site } from '../host/site.ts'
+import { ApplicationThread } from './application-thread.ts'
 
 export class ThreadSite implements Site {
   readonly name: string

@@ -6,8 +6,8 @@
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
 
 /** One direction of a connection. */
 export interface Route {

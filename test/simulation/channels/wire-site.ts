@@ -1,18 +1,18 @@
 /** An application on a machine of its own, which uses `connect`. */
 
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Identities } from '../../../lib/model/tree/acl.js'
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { HostScenario } from '../host/host-scenario.js'
-import { PEOPLE } from '../host/occasional-calls.js'
-import type { Service, Site } from '../host/site.js'
-import { CLIENT_ADDRESS, ClientMachine, type Way } from './client-machine.js'
-import { sasl } from './client-ports.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Identities } from '../../../lib/model/tree/acl.ts'
+import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { HostScenario } from '../host/host-scenario.ts'
+import { PEOPLE } from '../host/occasional-calls.ts'
+import type { Service, Site } from '../host/site.ts'
+import { CLIENT_ADDRESS, ClientMachine, type Way } from './client-machine.ts'
+import { sasl } from './client-ports.ts'
 
 export class WireSite implements Site {
   readonly name: string

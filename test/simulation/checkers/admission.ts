@@ -3,15 +3,15 @@
  * So an established leader gives it history only when a quorum has answered a ping that was sent after the peer came.
  */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
-import { isQuorumOf } from '../faults/quorum.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { LinkId, PeerId } from '../../../lib/model/ids.ts'
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.ts'
+import { isQuorumOf } from '../faults/quorum.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 interface PendingLearner {
   readonly id: PeerId

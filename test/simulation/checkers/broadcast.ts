@@ -1,17 +1,17 @@
 /** Z5 to Z7, Z12, Z13, Z15, Z21, Z24: what leaders propose and commit, and what peers deliver. */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
-import { isQuorum } from '../faults/quorum.js'
-import { firstCounter } from '../world/counter-starts.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { zxidKey } from '../world/zxid-key.js'
-import { type Committed, type Leadership, type Ledger, type LedgerListener, leads, type PeerRecord } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import { isQuorum } from '../faults/quorum.ts'
+import { firstCounter } from '../world/counter-starts.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { zxidKey } from '../world/zxid-key.ts'
+import { type Committed, type Leadership, type Ledger, type LedgerListener, leads, type PeerRecord } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 export class BroadcastChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger

@@ -4,14 +4,14 @@
  * - It never starts with more than it has known.
  * - It applies that much before it serves read-only clients.
  */
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { earlier, formatZxid, isAfter, later, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { MARK_DELAY_MS } from '../world/disk/simulated-watermark.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { earlier, formatZxid, isAfter, later, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { MARK_DELAY_MS } from '../world/disk/simulated-watermark.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** One run of a peer's process. */
 interface Life {

@@ -5,14 +5,14 @@
  *   repair began.
  * - Entries committed during the repair had a quorum without it.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import { formatZxid, isAtMost } from '../../../lib/model/zxid.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { type Ledger, lostTo } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { LinkId, PeerId } from '../../../lib/model/ids.ts'
+import { formatZxid, isAtMost } from '../../../lib/model/zxid.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { type Ledger, lostTo } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 export class DamageChecker implements WorldObserver {
   readonly #ledger: Ledger

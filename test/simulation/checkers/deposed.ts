@@ -3,14 +3,14 @@
  * A write, a sync or an attachment that reaches them after a later leader was established succeeds only in a later
  * epoch. A fresh read is a read behind a sync.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { ClientId } from '../../../lib/model/ids.js'
-import type { RequestKind } from '../../../lib/model/messages/request.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { ClientId } from '../../../lib/model/ids.ts'
+import type { RequestKind } from '../../../lib/model/messages/request.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 const needsLeader: ReadonlySet<RequestKind> = new Set([
   'create',

@@ -6,18 +6,18 @@
  * - A disk that replaces one lost after the first commit never gets the bootstrap marker.
  */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
-import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { isQuorumOf } from '../faults/quorum.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Epochs } from '../../../lib/model/messages/log-summary.ts'
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.ts'
+import { sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import { isQuorumOf } from '../faults/quorum.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** A promise on a disk with a history, or with the bootstrap marker. It ends when the disk is lost. */
 interface Promised {

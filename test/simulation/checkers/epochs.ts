@@ -1,14 +1,14 @@
 /** Z2 to Z4, E2, E4, E6: which peer leads which epoch, and which promises were durable before they were sent. */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { formatZxid, sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { isQuorumOf, votersIn } from '../faults/quorum.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Leadership, Ledger, LedgerListener } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { formatZxid, sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import { isQuorumOf, votersIn } from '../faults/quorum.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Leadership, Ledger, LedgerListener } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 export class EpochChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger

@@ -5,17 +5,17 @@
  * - D7: nothing is stored while the disk is full.
  * - D9: a snapshot is sent exactly as it was written.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
-import { formatZxid } from '../../../lib/model/zxid.js'
-import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { otherZnode } from './calls/other-znode.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.ts'
+import { formatZxid } from '../../../lib/model/zxid.ts'
+import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { otherZnode } from './calls/other-znode.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** Effects that rely on durable data. */
 const promises: readonly Effect['kind'][] = ['send', 'reply', 'notify', 'attached', 'append', 'saveEpochs', 'truncate']

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { histories, Replay } from './histories.js'
-import { Violation } from './violation.js'
+import { histories, Replay } from './histories.ts'
+import { Violation } from './violation.ts'
 
 describe('the checkers, on hand-written histories', () => {
   for (const { title, row, beginning, bad, good } of histories) {

@@ -2,16 +2,16 @@
  * Hand-written histories of three voters, for the checkers that no mutant reaches first. For example, a mutant that
  * gives an epoch two leaders breaks Z4 before it breaks Z1. Each bad history has a good twin with the same beginning.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerInitial } from '../../../lib/core/peer.js'
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { OperationNumber, PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { sameZxid, ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import { World } from '../world/world.js'
-import { BroadcastChecker } from './broadcast.js'
-import { Ledger } from './ledger.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerInitial } from '../../../lib/core/peer.ts'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import type { OperationNumber, PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { sameZxid, ZERO, type Zxid, zxid } from '../../../lib/model/zxid.ts'
+import { World } from '../world/world.ts'
+import { BroadcastChecker } from './broadcast.ts'
+import { Ledger } from './ledger.ts'
 
 const TICK = { kind: 'tick' } as Input
 const OP = 1 as OperationNumber

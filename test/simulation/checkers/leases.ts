@@ -6,15 +6,15 @@
  *   That is no more than the time since the lease was renewed, and a heartbeat less than silences.ts allows.
  * owners.ts checks the result (C16). Timeouts are rounded up to a tick, so most breaches of a bound do not show there.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import { heartbeatMs, leaseMs, type SessionRecord } from '../../../lib/model/tree/session-record.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Leadership, Ledger, LedgerListener } from './ledger.js'
-import type { Silences } from './silences.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import { heartbeatMs, leaseMs, type SessionRecord } from '../../../lib/model/tree/session-record.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Leadership, Ledger, LedgerListener } from './ledger.ts'
+import type { Silences } from './silences.ts'
+import { Violation } from './violation.ts'
 
 /** How many times faster than another a clock may run (faults/clock-faults.ts). */
 const DRIFT_RATIO_MAX = 4

@@ -5,16 +5,16 @@
  * start.
  */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import { formatZxid } from '../../../lib/model/zxid.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { zxidKey } from '../world/zxid-key.js'
-import { isMortal, type ModelTree, type ModelZnode, ttlOf } from './calls/model-tree.js'
-import type { Committed, Ledger, LedgerListener, PeerRecord } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import { formatZxid } from '../../../lib/model/zxid.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { zxidKey } from '../world/zxid-key.ts'
+import { isMortal, type ModelTree, type ModelZnode, ttlOf } from './calls/model-tree.ts'
+import type { Committed, Ledger, LedgerListener, PeerRecord } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** The session of txns that a leader makes on its own. */
 export const NO_SESSION = '0000000000000000' as SessionId

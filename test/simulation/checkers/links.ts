@@ -2,17 +2,17 @@
  * Z14, Z16 to Z19, Z23, Z25: the messages on a link between a leader and a learner, and what must be durable before
  * each.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** What this peer has sent over its end of a link. */
 interface Said {

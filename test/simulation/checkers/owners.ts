@@ -1,14 +1,14 @@
 /** S6, C16: which peer owns a session, and until when that peer may treat the session as alive. */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { LinkId, PeerId, SessionId } from '../../../lib/model/ids.js'
-import { formatZxid } from '../../../lib/model/zxid.js'
-import type { SimulatedClient } from '../world/simulated-client.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { LinkId, PeerId, SessionId } from '../../../lib/model/ids.ts'
+import { formatZxid } from '../../../lib/model/zxid.ts'
+import type { SimulatedClient } from '../world/simulated-client.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 /** The clocks of all peers when a leader last heard of a session, by peer id. */
 type Clocks = readonly number[]

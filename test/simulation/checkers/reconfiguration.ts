@@ -6,18 +6,18 @@
  * - A peer uses the last list in its log. A leader commits nothing after its own removal.
  */
 
-import type { Replica } from '../../../lib/core/replica.js'
-import { CONFIG_PATH } from '../../../lib/core/tree/digest.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.js'
-import { formatZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
-import { isQuorumAmong, votersIn, votes } from '../faults/quorum.js'
-import { describeList, describeMembers, type ProposedList } from '../world/member-lists.js'
-import type { ClientEvent } from '../world/simulated-client.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Committed, Ledger, LedgerListener, PeerRecord } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Replica } from '../../../lib/core/replica.ts'
+import { CONFIG_PATH } from '../../../lib/core/tree/digest.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.ts'
+import { formatZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import { isQuorumAmong, votersIn, votes } from '../faults/quorum.ts'
+import { describeList, describeMembers, type ProposedList } from '../world/member-lists.ts'
+import type { ClientEvent } from '../world/simulated-client.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Committed, Ledger, LedgerListener, PeerRecord } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 export class ReconfigurationChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger

@@ -6,21 +6,21 @@
  * own validation.
  */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerInitial } from '../../../lib/core/peer.js'
-import type { OperationNumber, PeerId } from '../../../lib/model/ids.js'
-import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { earlier, formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import type { Checkpoint } from '../world/disk/disk-content.js'
-import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { zxidKey } from '../world/zxid-key.js'
-import { otherZnode } from './calls/other-znode.js'
-import type { Ledger } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerInitial } from '../../../lib/core/peer.ts'
+import type { OperationNumber, PeerId } from '../../../lib/model/ids.ts'
+import type { Epochs } from '../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { earlier, formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import type { Checkpoint } from '../world/disk/disk-content.ts'
+import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { zxidKey } from '../world/zxid-key.ts'
+import { otherZnode } from './calls/other-znode.ts'
+import type { Ledger } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 type Recovered = PeerInitial['recovered']
 

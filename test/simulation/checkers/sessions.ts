@@ -1,12 +1,12 @@
 /** S2: a leader expires no session early, by its own clock and those of its predecessors. */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.js'
-import type { Silences } from './silences.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.ts'
+import type { Silences } from './silences.ts'
+import { Violation } from './violation.ts'
 
 /** By the leader's own clock. */
 interface Leading {

@@ -3,13 +3,13 @@
  * its own clock, since the last touch that a quorum must know of. A quorum knows of a touch once its leader has sent a
  * ping, then a proposal, and that proposal has committed.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import { zxidKey } from '../world/zxid-key.js'
-import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import { zxidKey } from '../world/zxid-key.ts'
+import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.ts'
 
 /** The total time under leaders at each touch. */
 type Touches = Map<SessionId, number>

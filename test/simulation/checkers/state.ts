@@ -1,16 +1,16 @@
 /**
  * Z19, Z20, Z22, Z26, Z27, Z30, Z31: a disk never loses what is committed, and every replica equals the reference tree.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { formatDigest, sameDigest } from '../../../lib/model/tree/digest.js'
-import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
-import type { Ledger, LedgerListener, PeerRecord } from './ledger.js'
-import { Violation } from './violation.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { formatDigest, sameDigest } from '../../../lib/model/tree/digest.ts'
+import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
+import type { Ledger, LedgerListener, PeerRecord } from './ledger.ts'
+import { Violation } from './violation.ts'
 
 const quotaPaths = ['/a', '/a/x', '/b'].flatMap(path =>
   ['zookeeper_limits', 'zookeeper_stats'].map(what => `/zookeeper/quota${path}/${what}`),

@@ -1,14 +1,14 @@
 /** Which time each member uses, when clocks are wrong and when they only seem so. */
 import { expect } from 'chai'
 import type { Options } from 'express-rate-limit'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { openMap } from '../../../lib/client/shared/open-shared.js'
-import type { MajorityClock } from '../../../lib/host/members/majority-clock.js'
-import { VivariumStore } from '../../../lib/integrations/express-rate-limit/index.js'
-import { busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
-import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { HostScript } from '../scripted/host-script.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { openMap } from '../../../lib/client/shared/open-shared.ts'
+import type { MajorityClock } from '../../../lib/host/members/majority-clock.ts'
+import { VivariumStore } from '../../../lib/integrations/express-rate-limit/index.ts'
+import { busNetworkOf } from '../../../lib/platform/transport/bus-network.ts'
+import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { HostScript } from '../scripted/host-script.ts'
 
 const [MINUTE, HOUR] = [60_000, 3_600_000]
 const EPOCH_MS = 1_800_000_000_000

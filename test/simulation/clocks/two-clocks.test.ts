@@ -1,7 +1,7 @@
 /** C32: while two clocks disagree, no majority decides, and nothing is deleted by the one that is ahead. */
 import { expect } from 'chai'
-import { openMap } from '../../../lib/client/shared/open-shared.js'
-import { HostScript } from '../scripted/host-script.js'
+import { openMap } from '../../../lib/client/shared/open-shared.ts'
+import { HostScript } from '../scripted/host-script.ts'
 
 const [MINUTE, HOUR] = [60_000, 3_600_000]
 const EPOCH_MS = 1_800_000_000_000

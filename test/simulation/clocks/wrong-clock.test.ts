@@ -1,9 +1,9 @@
 /** Random runs with wrong clocks, and the mutants of their checker. */
-import { Links } from '../../../lib/host/links/links.js'
-import { MajorityClock } from '../../../lib/host/members/majority-clock.js'
-import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
-import { type Bug, plays } from '../scripted/played.js'
-import { type LAYOUTS, wrongClockRun } from './wrong-clock.js'
+import { Links } from '../../../lib/host/links/links.ts'
+import { MajorityClock } from '../../../lib/host/members/majority-clock.ts'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.ts'
+import { type Bug, plays } from '../scripted/played.ts'
+import { type LAYOUTS, wrongClockRun } from './wrong-clock.ts'
 
 const trustsLeader: Bug = {
   name: "txns have the time of the leader's machine",

@@ -3,11 +3,11 @@
  * first. Members restart, stall, sleep and link again, one at a time. The checker compares each entry with the true
  * time (C32).
  */
-import { openMap } from '../../../lib/client/shared/open-shared.js'
-import type { Client, SharedMap } from '../../../lib/index.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { HostScript } from '../scripted/host-script.js'
+import { openMap } from '../../../lib/client/shared/open-shared.ts'
+import type { Client, SharedMap } from '../../../lib/index.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { HostScript } from '../scripted/host-script.ts'
 
 const EPOCH_MS = 1_800_000_000_000
 const TTL_MS = 120_000

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { stories, violationOf } from './stories.js'
+import { stories, violationOf } from './stories.ts'
 
 const { TEST_SEED = '1' } = process.env
 

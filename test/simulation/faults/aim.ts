@@ -2,11 +2,11 @@
  * Delays a fault until some peer is in a given phase and role, such as a leader in discovery.
  * Peers spend only milliseconds in these phases, so faults at random times nearly always miss them.
  */
-import type { PeerPhase } from '../../../lib/core/peer-status.js'
-import type { RoleName } from '../../../lib/model/messages/messages.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
+import type { PeerPhase } from '../../../lib/core/peer-status.ts'
+import type { RoleName } from '../../../lib/model/messages/messages.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
 
 export interface Moment {
   readonly role: RoleName

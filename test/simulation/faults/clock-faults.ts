@@ -4,9 +4,9 @@
  * - Monotonic time never goes back.
  * - Checkers check a duration that a peer measured by that peer's own clock.
  */
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { Strikes } from './strikes.js'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { Strikes } from './strikes.ts'
 
 export const clockFaultKinds = ['drift', 'lateTimers', 'wallYear', 'equalWalls'] as const
 export type ClockFault = (typeof clockFaultKinds)[number]

@@ -5,17 +5,17 @@
  * - So each entry keeps a holder in every quorum, and damage that must be detected can be.
  */
 
-import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Ledger } from '../checkers/ledger.js'
-import type { Scenario } from '../scenario.js'
-import type { DamageKind } from '../world/disk/disk-damage.js'
-import type { DiskFault, WriteFault } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
-import { isQuorum, isQuorumOf, votersIn } from './quorum.js'
-import type { Schedule } from './schedule.js'
-import type { Strikes } from './strikes.js'
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Ledger } from '../checkers/ledger.ts'
+import type { Scenario } from '../scenario.ts'
+import type { DamageKind } from '../world/disk/disk-damage.ts'
+import type { DiskFault, WriteFault } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
+import { isQuorum, isQuorumOf, votersIn } from './quorum.ts'
+import type { Schedule } from './schedule.ts'
+import type { Strikes } from './strikes.ts'
 
 export class DiskFaults {
   readonly counts = new Map<DiskFault, number>()

@@ -4,9 +4,9 @@
  * - a session that no client has opened
  * - a system znode with other data
  */
-import type { Replica } from '../../../lib/core/replica.js'
-import type { SessionId } from '../../../lib/model/ids.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
+import type { Replica } from '../../../lib/core/replica.ts'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
 
 const FALSE = 'fa15e000'
 

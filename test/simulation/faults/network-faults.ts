@@ -4,10 +4,10 @@
  * - A link keeps the order of its messages. A broken link loses a suffix.
  * - Partitions are undone pair by pair, so two of them may overlap.
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { Strikes } from './strikes.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { Strikes } from './strikes.ts'
 
 export const networkFaultKinds = [
   'clog',

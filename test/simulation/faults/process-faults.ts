@@ -5,10 +5,10 @@
  * - A paused or slow peer receives everything, in order and late.
  */
 
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { crashPoints, rareCrashPoints } from '../world/crash-points.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { Strikes } from './strikes.js'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { crashPoints, rareCrashPoints } from '../world/crash-points.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { Strikes } from './strikes.ts'
 
 export const processFaultKinds = [
   'crashAtPoint',

@@ -3,9 +3,9 @@
  * It is independent of lib/core/quorum.
  */
 
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
 
 /** Whether the peers are a quorum of each list that is in force or may still come into force. */
 export function isQuorum({ lists }: { lists: { possible: readonly DynamicConfig[] } }, ids: Iterable<PeerId>): boolean {

@@ -1,9 +1,9 @@
 /** Leaving a fault out of the schedule changes none of the others. */
 import { expect } from 'chai'
-import { hostRun } from '../host/host-run.js'
-import { run } from '../run.js'
-import { badDisks, everyFamily, type ScenarioChange } from '../scenario.js'
-import { Schedule } from './schedule.js'
+import { hostRun } from '../host/host-run.ts'
+import { run } from '../run.ts'
+import { badDisks, everyFamily, type ScenarioChange } from '../scenario.ts'
+import { Schedule } from './schedule.ts'
 
 const short = { ...badDisks, durationMs: 3000 }
 

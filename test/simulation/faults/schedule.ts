@@ -5,7 +5,7 @@
  * - Leaving a fault out changes neither the other faults nor their times.
  * shrink.ts leaves out those that a violation does not need.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 
 export interface ScheduledWorld {
   after(delayMs: number, run: () => void): void

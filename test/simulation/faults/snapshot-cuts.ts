@@ -2,10 +2,10 @@
  * Cuts a link while it carries a snapshot, so that only a part of the snapshot arrives.
  * The name of the fault has the number of the snapshot in the run.
  */
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import type { World } from '../world/world.js'
-import type { Schedule } from './schedule.js'
-import type { Strikes } from './strikes.js'
+import type { LinkId, PeerId } from '../../../lib/model/ids.ts'
+import type { World } from '../world/world.ts'
+import type { Schedule } from './schedule.ts'
+import type { Strikes } from './strikes.ts'
 
 export class SnapshotCuts {
   constructor(world: World, schedule: Schedule, strikes: Strikes) {

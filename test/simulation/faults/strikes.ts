@@ -3,11 +3,11 @@
  * - A fault is counted at the moment when it takes effect.
  * - A fault with a duration ends with the run's faults at the latest.
  */
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
-import { Aim, type Moment, moments } from './aim.js'
-import type { Schedule } from './schedule.js'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
+import { Aim, type Moment, moments } from './aim.ts'
+import type { Schedule } from './schedule.ts'
 
 /** The faults of one family in a run. scenario.ts draws them. */
 export interface FamilyPlan<Kind extends string> {

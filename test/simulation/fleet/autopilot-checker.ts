@@ -5,11 +5,11 @@
  * The leader learns of a fault late. So a member whose state has changed lately counts as whatever suits the change.
  */
 
-import type { PeerId } from '../../../lib/model/ids.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Fleet } from './fleet.js'
-import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import type { Fleet } from './fleet.ts'
+import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.ts'
 
 /** A leader without a quorum steps down within 5 ticks. A decision may be queued for that long. */
 const LATELY_MS = 8 * TICK_MS

@@ -1,11 +1,11 @@
 /** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
-import { rules } from '../../../lib/host/members/rules.js'
-import type { Peer, PeerOptions } from '../../../lib/index.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { at } from '../join/machines.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { Piloted, range } from './piloted.js'
+import { rules } from '../../../lib/host/members/rules.ts'
+import type { Peer, PeerOptions } from '../../../lib/index.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { at } from '../join/machines.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { Piloted, range } from './piloted.ts'
 
 const isLinked = ({ host }: VirtualPeer, machine: number) =>
   host!.links.all.some(({ address }) => address === at(machine)[0])

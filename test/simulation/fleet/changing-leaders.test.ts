@@ -1,12 +1,12 @@
 /** P14: what a leader waits for ends although leaders change every 2 s. Progress is checked while they do. */
 import { expect } from 'chai'
-import { MemberHealthTracker } from '../../../lib/host/members/member-health.js'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { at, Machines } from '../join/machines.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { MemberHealthTracker } from '../../../lib/host/members/member-health.ts'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { at, Machines } from '../join/machines.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
 
 const TERM_MS = 2000
 const CUT_MS = 400

@@ -1,9 +1,9 @@
 /** The state that a fleet must converge to when the faults have ended (P6). */
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { sameZxid } from '../../../lib/model/zxid.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import type { Fleet } from './fleet.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { sameZxid } from '../../../lib/model/zxid.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import type { Fleet } from './fleet.ts'
 
 /** Describes the first condition that does not hold yet. */
 export function unsettled(fleet: Fleet): string | undefined {

@@ -1,12 +1,12 @@
 /** What one member costs a fleet, counted on virtual time. The benchmark `fleet` has larger ones. */
 import { expect } from 'chai'
-import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
-import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
-import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
+import { numbered } from '../../../benchmarks/questions/fleet/rollouts.ts'
+import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.ts'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.ts'
 
-import { isAtMost } from '../../../lib/model/zxid.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { isAtMost } from '../../../lib/model/zxid.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
 
 const SIZE = 12
 const VOTERS = 3

@@ -2,12 +2,12 @@
  * The faults of a fleet: crashes, partitions, lost disks and machines, new addresses, and the actions of operator.ts.
  * Data are destroyed only while every list that may be in force keeps a quorum. All else happens at any time.
  */
-import { quorumOf } from '../../../lib/core/quorum/quorum.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { Fleet } from './fleet.js'
-import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
-import { Operator } from './operator.js'
+import { quorumOf } from '../../../lib/core/quorum/quorum.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { Fleet } from './fleet.ts'
+import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.ts'
+import { Operator } from './operator.ts'
 
 /** For this long a leader may consider a destroyed member alive, and propose a list that relies on it. */
 const UNNOTICED_MS = 8 * TICK_MS

@@ -1,13 +1,13 @@
 /** Mutants of a fleet, each with the row that it breaks and a seed that kills it. */
-import { Client } from '../../../lib/client/client.js'
-import { MemberConfigSearch } from '../../../lib/fleet/join/member-config-search.js'
-import { Alarm } from '../../../lib/host/alarm.js'
-import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.js'
-import { EnsembleHealth } from '../../../lib/host/members/voter-safety.js'
-import { LocalPeer } from '../../../lib/host/running-peer.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
+import { Client } from '../../../lib/client/client.ts'
+import { MemberConfigSearch } from '../../../lib/fleet/join/member-config-search.ts'
+import { Alarm } from '../../../lib/host/alarm.ts'
+import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.ts'
+import { EnsembleHealth } from '../../../lib/host/members/voter-safety.ts'
+import { LocalPeer } from '../../../lib/host/running-peer.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.ts'
 
 export interface FleetMutant {
   readonly name: string

@@ -1,13 +1,13 @@
 /** One run of a fleet from a seed: faults, healing, convergence, and a close that leaves nothing behind. */
-import { sameZxid } from '../../../lib/model/zxid.js'
-import type { Verdict } from '../host/checkers/verdict.js'
-import { watchForUncaught } from '../host/uncaught.js'
-import { AutopilotChecker } from './autopilot-checker.js'
-import { unsettled } from './convergence.js'
-import { Fleet } from './fleet.js'
-import { FleetFaults } from './fleet-faults.js'
-import { fleetScenarioOf } from './fleet-scenario.js'
-import { FleetWorkload } from './fleet-workload.js'
+import { sameZxid } from '../../../lib/model/zxid.ts'
+import type { Verdict } from '../host/checkers/verdict.ts'
+import { watchForUncaught } from '../host/uncaught.ts'
+import { AutopilotChecker } from './autopilot-checker.ts'
+import { unsettled } from './convergence.ts'
+import { Fleet } from './fleet.ts'
+import { FleetFaults } from './fleet-faults.ts'
+import { fleetScenarioOf } from './fleet-scenario.ts'
+import { FleetWorkload } from './fleet-workload.ts'
 
 export interface FleetResult {
   readonly violation: Verdict['violation']

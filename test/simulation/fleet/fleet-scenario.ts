@@ -1,6 +1,6 @@
 /** The kind of fleet that a seed stands for. */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { probeTimeoutOf } from '../probe-timeouts.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { probeTimeoutOf } from '../probe-timeouts.ts'
 
 export const TICK_MS = 200
 export const REPLACE_AFTER_MS = 4000

@@ -2,13 +2,13 @@
  * The application in each process of a fleet: it creates znodes, and takes turns with the others at one lock.
  * No acknowledged znode may be lost, and the lock never has two holders (P2).
  */
-import type { Client } from '../../../lib/client/client.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { type Lease, Lock } from '../../../lib/recipes/index.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Fleet } from './fleet.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { type Lease, Lock } from '../../../lib/recipes/index.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { Fleet } from './fleet.ts'
 
 export class FleetWorkload {
   readonly acknowledged: string[] = []

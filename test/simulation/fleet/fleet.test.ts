@@ -1,8 +1,8 @@
 /** A few seeds of whole fleets, and a mutant for each checker. `npm run simulate:fleet` runs more seeds. */
 import { expect } from 'chai'
-import { fleetMutants } from './fleet-mutants.js'
-import { fleetRun } from './fleet-run.js'
-import { fleetScenarioOf } from './fleet-scenario.js'
+import { fleetMutants } from './fleet-mutants.ts'
+import { fleetRun } from './fleet-run.ts'
+import { fleetScenarioOf } from './fleet-scenario.ts'
 
 /** Any change of the code changes what a seed does, so the seeds after a mutant's own count too. */
 const SEEDS_TRIED = 30

@@ -1,14 +1,14 @@
 /** The machines of a fleet and their supervisor, which restarts processes and gives them each other's addresses. */
 
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Logger } from '../../../lib/platform/logger.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import { type FleetScenario, REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
-import { ListHistory } from './list-history.js'
-import { Platform, type Trace } from './platform.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Logger } from '../../../lib/platform/logger.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import { type FleetScenario, REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.ts'
+import { ListHistory } from './list-history.ts'
+import { Platform, type Trace } from './platform.ts'
 
 export class Fleet extends Platform {
   readonly history = new ListHistory(this.verdict)

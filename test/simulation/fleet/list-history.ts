@@ -2,14 +2,14 @@
  * Watches every step of every core. It keeps the member lists, and checks that there is one ensemble: one bootstrap,
  * one leader in an epoch, and one state at a zxid (P1).
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { CoreInitial } from '../../../lib/host/open-peer.js'
-import type { SteppedCore } from '../../../lib/host/stepped-core.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { Verdict } from '../host/checkers/verdict.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { CoreInitial } from '../../../lib/host/open-peer.ts'
+import type { SteppedCore } from '../../../lib/host/stepped-core.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { Verdict } from '../host/checkers/verdict.ts'
 
 export class ListHistory implements PeerObserver {
   /** The member id of each machine's data. */

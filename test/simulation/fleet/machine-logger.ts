@@ -1,7 +1,7 @@
 /** The logger of a simulated machine. */
-import type { PeerId } from '../../../lib/model/ids.js'
-import { type Logger, logLevels } from '../../../lib/platform/logger.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { type Logger, logLevels } from '../../../lib/platform/logger.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
 
 /** @param failed gets the line with which the peer reports that it has failed */
 export function machineLogger(

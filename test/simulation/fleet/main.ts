@@ -1,11 +1,11 @@
 /** `npm run simulate:fleet`: runs seeds of whole fleets, and prints those that fail. README.md has the options. */
 import { parseArgs } from 'node:util'
-import { type FleetMutant, fleetMutants } from './fleet-mutants.js'
-import { fleetRun } from './fleet-run.js'
-import { fleetScenarioOf } from './fleet-scenario.js'
-import { type RolloutMutant, rolloutMutants } from './rollouts/rollout-mutants.js'
-import { rolloutRun } from './rollouts/rollout-run.js'
-import { rolloutScenarioOf } from './rollouts/rollout-scenario.js'
+import { type FleetMutant, fleetMutants } from './fleet-mutants.ts'
+import { fleetRun } from './fleet-run.ts'
+import { fleetScenarioOf } from './fleet-scenario.ts'
+import { type RolloutMutant, rolloutMutants } from './rollouts/rollout-mutants.ts'
+import { rolloutRun } from './rollouts/rollout-run.ts'
+import { rolloutScenarioOf } from './rollouts/rollout-scenario.ts'
 
 const { values } = parseArgs({
   options: {

@@ -1,6 +1,6 @@
 /** Fleets of one or two instances with `VIVARIUM_VOTERS=1`, scripted on virtual time. */
 import { expect } from 'chai'
-import { Piloted, range } from './piloted.js'
+import { Piloted, range } from './piloted.ts'
 
 /** `statefulSet`: only the first machine is permanent, as `start()` decides by its index. */
 type Kind = 'memory' | 'disks' | 'statefulSet'

@@ -3,12 +3,12 @@
  * Each method returns whether it has begun anything.
  */
 
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import type { Fleet } from './fleet.js'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import type { Fleet } from './fleet.ts'
 
 const SIZE = { min: 3, max: 9 }
 /** Longer than a run, so no voter leaves while the ensemble still needs its vote. */

@@ -1,7 +1,7 @@
 /** Machines whose peers have autopilot and the default timeouts, for scripted tests. */
-import type { PeerOptions } from '../../../lib/index.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { at, Machines } from '../join/machines.js'
+import type { PeerOptions } from '../../../lib/index.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { at, Machines } from '../join/machines.ts'
 
 export const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index)

@@ -1,13 +1,13 @@
 /** What every simulated fleet runs on: virtual time, machines, their addresses, and the verdict of the run. */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Logger } from '../../../lib/platform/logger.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { PeerObserver, VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { checkSteadyStep } from '../checkers/steady/steady-steps.js'
-import { Verdict } from '../host/checkers/verdict.js'
-import { machineLogger } from './machine-logger.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Logger } from '../../../lib/platform/logger.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { PeerObserver, VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { checkSteadyStep } from '../checkers/steady/steady-steps.ts'
+import { Verdict } from '../host/checkers/verdict.ts'
+import { machineLogger } from './machine-logger.ts'
 
 const MACHINES = 100
 /** The machine of a client from outside, which is always up. */

@@ -1,8 +1,8 @@
 /** One instance of a service, as its supervisor sees it. It has an address for as long as its process runs. */
-import type { HealthCause } from '../../../lib/model/health-causes.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import type { Endpoint, Platform } from './platform.js'
+import type { HealthCause } from '../../../lib/model/health-causes.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.ts'
+import type { Endpoint, Platform } from './platform.ts'
 
 export abstract class Supervised {
   readonly machine: VirtualPeer

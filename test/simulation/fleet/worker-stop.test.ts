@@ -1,10 +1,10 @@
 /** A client of a store that stops after its fleet has. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { StoreClient } from './store/services/store-client.js'
-import { storeRun } from './store/store-run.js'
-import type { StoredFleet } from './store/stored-fleet.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { StoreClient } from './store/services/store-client.ts'
+import { storeRun } from './store/store-run.ts'
+import type { StoredFleet } from './store/stored-fleet.ts'
 
 function story(name: string, play: (fleet: StoredFleet) => Promise<void>): void {
   it(name, async () => expect((await storeRun({ name, play }, 1, {})).violation?.message).to.equal(undefined))

@@ -4,14 +4,14 @@
  * Sessions are local: opening an ordinary one is a write, which would hide a missing sync.
  */
 import { expect } from 'chai'
-import { Client } from '../../../lib/client/client.js'
-import { Checkpointer } from '../../../lib/host/log/checkpointer.js'
-import { op, text } from '../../../lib/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { addLarge, sink, znodesIn } from '../../support/peers/backups.js'
-import { codeOf } from '../../support/refusal.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { Client } from '../../../lib/client/client.ts'
+import { Checkpointer } from '../../../lib/host/log/checkpointer.ts'
+import { op, text } from '../../../lib/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { addLarge, sink, znodesIn } from '../../support/peers/backups.ts'
+import { codeOf } from '../../support/refusal.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
 
 const { BACKUP_SEEDS = '6' } = process.env
 const ROUNDS = 8

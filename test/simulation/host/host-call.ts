@@ -1,8 +1,8 @@
 /** What the checkers know of an application's call, of all applications together, and of a session. */
-import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/transaction.js'
-import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Need } from './checkers/access-history.js'
-import { type Proof, Proved } from './checkers/proved.js'
+import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/transaction.ts'
+import type { ZooKeeperError } from '../../../lib/model/errors.ts'
+import type { Need } from './checkers/access-history.ts'
+import { type Proof, Proved } from './checkers/proved.ts'
 
 export interface HostCall {
   readonly number: number

@@ -7,15 +7,15 @@
  * Each call and its outcome are reported to checkers/session-history.ts.
  */
 
-import { type MultiOp, op } from '../../../lib/client/calls/transaction.js'
-import type { Client } from '../../../lib/client/client.js'
-import type { CallOptions } from '../../../lib/client/values/client-options.js'
-import { type Identity, Permission } from '../../../lib/model/tree/acl.js'
-import { parentOf } from '../../../lib/model/tree/path.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Need } from './checkers/access-history.js'
-import type { Proof } from './checkers/proved.js'
-import type { HostCall } from './host-call.js'
+import { type MultiOp, op } from '../../../lib/client/calls/transaction.ts'
+import type { Client } from '../../../lib/client/client.ts'
+import type { CallOptions } from '../../../lib/client/values/client-options.ts'
+import { type Identity, Permission } from '../../../lib/model/tree/acl.ts'
+import { parentOf } from '../../../lib/model/tree/path.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Need } from './checkers/access-history.ts'
+import type { Proof } from './checkers/proved.ts'
+import type { HostCall } from './host-call.ts'
 
 export const PATHS = ['/a', '/b', '/a/x', '/a/y', '/b/z', '/a/x/deep']
 /** Paths that are created with their parents and deleted with all below them. */

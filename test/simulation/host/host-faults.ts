@@ -2,15 +2,15 @@
  * Injects faults into a world of real peers, one after another, until it is stopped. Then it heals the world. Each
  * fault draws from its own random stream (../faults/schedule.ts).
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { ClientFaults } from '../channels/client-faults.js'
-import type { Schedule } from '../faults/schedule.js'
-import type { HostFaultKind, HostScenario } from './host-scenario.js'
-import type { Site } from './site.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { ClientFaults } from '../channels/client-faults.ts'
+import type { Schedule } from '../faults/schedule.ts'
+import type { HostFaultKind, HostScenario } from './host-scenario.ts'
+import type { Site } from './site.ts'
 
 const PLENTY = 1024 ** 4
 /** Mean time between two sleeps of machines. */

@@ -1,8 +1,8 @@
 /**
  * The scenario of a seed at the depth of hosts and clients. It is drawn from the seed, so that runs differ in shape.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { probeTimeoutOf } from '../probe-timeouts.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { probeTimeoutOf } from '../probe-timeouts.ts'
 
 export const channelKinds = ['wire', 'thread'] as const
 export type ChannelKind = (typeof channelKinds)[number]

@@ -3,17 +3,17 @@
  * - in the process of a peer, with which they crash and restart
  * - in a process of their own, from which they roam from peer to peer
  */
-import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Chain } from './checkers/chain.js'
-import type { HostScenario } from './host-scenario.js'
-import { RoamingChannel } from './roaming-channel.js'
-import type { SessionMoves } from './session-moves.js'
-import type { Service, Site } from './site.js'
+import { type Client, openClient } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { Chain } from './checkers/chain.ts'
+import type { HostScenario } from './host-scenario.ts'
+import { RoamingChannel } from './roaming-channel.ts'
+import type { SessionMoves } from './session-moves.ts'
+import type { Service, Site } from './site.ts'
 
 /** One site for each client of the run. The last ones roam. */
 export function hostSites(

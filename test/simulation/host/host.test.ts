@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../support/built.js'
-import { FROM_SOURCES } from '../../support/children.js'
-import { hostRun } from './host-run.js'
+import { root } from '../../support/built.ts'
+import { FROM_SOURCES } from '../../support/children.ts'
+import { hostRun } from './host-run.ts'
 import {
   asBefore,
   type HostScenarioChange,
@@ -17,7 +17,7 @@ import {
   snapshots,
   somebodies,
   starting,
-} from './host-scenario.js'
+} from './host-scenario.ts'
 
 describe('simulation of hosts and clients', function () {
   this.timeout(120_000)

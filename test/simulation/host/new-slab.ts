@@ -1,4 +1,4 @@
-import { bytesOfData } from '../../../lib/model/tree/znode-data.js'
+import { bytesOfData } from '../../../lib/model/tree/znode-data.ts'
 
 /**
  * R4: short values share a buffer that belongs to the process, and a thread's backlog counts such buffers. So a run

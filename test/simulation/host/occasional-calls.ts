@@ -9,7 +9,7 @@
  * They draw from a random stream of their own, so that all other seeds keep their runs.
  */
 
-import { op } from '../../../lib/client/calls/transaction.js'
+import { op } from '../../../lib/client/calls/transaction.ts'
 import {
   type Acl,
   type AclEntry,
@@ -17,13 +17,13 @@ import {
   OPEN_ACL_UNSAFE,
   Permission,
   TRUSTED,
-} from '../../../lib/model/tree/acl.js'
-import { parentOf } from '../../../lib/model/tree/path.js'
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { type CallDependencies, PATHS } from './host-calls.js'
-import type { HostScenario } from './host-scenario.js'
-import { BANK, transfer } from './transfers.js'
+} from '../../../lib/model/tree/acl.ts'
+import { parentOf } from '../../../lib/model/tree/path.ts'
+import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { type CallDependencies, PATHS } from './host-calls.ts'
+import type { HostScenario } from './host-scenario.ts'
+import { BANK, transfer } from './transfers.ts'
 
 export const PEOPLE = ['alice:a', 'bob:b'] as const
 const [ALICE, BOB] = PEOPLE.map(each => ({ scheme: 'digest', id: digestOf(each) })) as [AclIdentity, AclIdentity]

@@ -5,13 +5,13 @@
  * - Messages of one attachment keep their order in each direction.
  * - An attachment that has ended delivers nothing more to the application. Its peer eventually notices the end, too.
  */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.js'
-import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import type { Identities } from '../../../lib/model/tree/acl.js'
-import type { ClientClock } from '../../../lib/platform/clock.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.ts'
+import type { ClientRequest } from '../../../lib/model/messages/request.ts'
+import type { Identities } from '../../../lib/model/tree/acl.ts'
+import type { ClientClock } from '../../../lib/platform/clock.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
 
 export interface RoamingDependencies {
   readonly timeline: Timeline

@@ -4,8 +4,8 @@
  * - which attachment carried the value
  * - what had been proposed when a later attachment was reported to the application
  */
-import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { Violation } from '../checkers/violation.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.ts'
+import { Violation } from '../checkers/violation.ts'
 
 /** An attachment that was reported to the application. */
 interface Known {

@@ -1,9 +1,9 @@
 /** Where an application of a run lives, and how it gets a client. Made by host-sites.ts and ../channels/. */
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { Identities } from '../../../lib/model/tree/acl.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { Identities } from '../../../lib/model/tree/acl.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
 
 /** The service that a roaming application accepts, and the service it gets. */
 export interface Service {

@@ -2,18 +2,18 @@
  * Clients with `wait: false`, beside the applications of a run. A site opens one at each start of its process, and now
  * and then another. Each is closed as soon as it is live.
  */
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
-import type { CoreInitial } from '../../../lib/host/open-peer.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { later, ZERO, zxidToBigint } from '../../../lib/model/zxid.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { Violation } from '../checkers/violation.js'
-import type { Chain } from './checkers/chain.js'
-import { StartHistory } from './checkers/start-history.js'
-import type { Verdict } from './checkers/verdict.js'
-import type { Site } from './site.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import type { CoreInitial } from '../../../lib/host/open-peer.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { later, ZERO, zxidToBigint } from '../../../lib/model/zxid.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Chain } from './checkers/chain.ts'
+import { StartHistory } from './checkers/start-history.ts'
+import type { Verdict } from './checkers/verdict.ts'
+import type { Site } from './site.ts'
 
 /** Short, so that some first sessions expire while they are being opened. */
 const SESSION_MS = 400

@@ -3,10 +3,10 @@
  * - The sum stays the same. So no transaction rests on an outdated balance, also of an account that was opened again.
  * - There are never more than three accounts. So no transaction rests on an outdated list of children.
  */
-import type { Transaction } from '../../../lib/client/calls/transact.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed } from './checkers/chain.js'
+import type { Transaction } from '../../../lib/client/calls/transact.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Chain, Committed } from './checkers/chain.ts'
 
 export const BANK = '/bank'
 const NAMES = ['ann', 'bob', 'cat', 'dan']

@@ -3,7 +3,7 @@
  * run lasts is a violation.
  */
 import { config } from 'rxjs'
-import type { Verdict } from './checkers/verdict.js'
+import type { Verdict } from './checkers/verdict.ts'
 
 /** @param expected called for each error `of the application`. Returns a function that stops watching. */
 export function watchForUncaught(verdict: Verdict, expected: () => void): () => void {

@@ -1,7 +1,7 @@
 /** Two ensembles of one name behind one discovery, on virtual time (J5). Green has the earlier addresses. */
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { at, Machines } from './machines.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { at, Machines } from './machines.ts'
 
 const [GREEN, BLUE] = [
   [1, 2, 3],

@@ -1,8 +1,8 @@
 /** What joining costs, counted on virtual time. `JOIN_FLEET=100` compares another size with 10. */
 import { expect } from 'chai'
-import { VirtualTransport } from '../../../lib/testing/virtual/virtual-transport.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { at, Machines } from './machines.js'
+import { VirtualTransport } from '../../../lib/testing/virtual/virtual-transport.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { at, Machines } from './machines.ts'
 
 const { JOIN_FLEET = '24' } = process.env
 

@@ -1,7 +1,7 @@
 /** The first change of a fixed list needs only a quorum, as every later one does. */
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { Machines } from './machines.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { Machines } from './machines.ts'
 
 const FIXED = [1, 2, 3] as PeerId[]
 

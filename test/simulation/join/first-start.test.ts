@@ -1,7 +1,7 @@
 /** The simulation of the first start. `JOIN_SEEDS=1000` runs more seeds. */
 import { expect } from 'chai'
-import { simulateFirstStart } from './first-start.js'
-import { bootstrapMutants } from './mutants.js'
+import { simulateFirstStart } from './first-start.ts'
+import { bootstrapMutants } from './mutants.ts'
 
 const { JOIN_SEEDS = '16' } = process.env
 /** After a change of the host, another seed may kill a mutant. This many are tried. */

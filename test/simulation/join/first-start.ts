@@ -5,8 +5,8 @@
  * - J1: all cores start with the same initial voters, and each of those has `bootstrap`.
  * - J2: when the faults end, all machines become members. Each directory has one entry, with the id of its peer.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { at, Machines } from './machines.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { at, Machines } from './machines.ts'
 
 const FAULTS_MS = 10_000
 

@@ -1,13 +1,13 @@
 /** Machines on virtual time whose peers have `join`. Machine N listens at `memory://N`, whatever its id becomes. */
 
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import type { LogFields } from '../../../lib/platform/logger.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import type { LogFields } from '../../../lib/platform/logger.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 
 export const at = (...machines: readonly number[]): string[] => machines.map(machine => `memory://${machine}`)
 

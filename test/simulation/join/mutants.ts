@@ -1,9 +1,9 @@
 /** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
-import { BootstrapBallot } from '../../../lib/fleet/join/initial-voters.js'
-import { JoinState } from '../../../lib/fleet/join/join-state.js'
-import { PeerQuery, type QueryResult } from '../../../lib/fleet/join/peer-query.js'
-import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
-import { type Mutant, replaceMethod } from '../mutants/mutant.js'
+import { BootstrapBallot } from '../../../lib/fleet/join/initial-voters.ts'
+import { JoinState } from '../../../lib/fleet/join/join-state.ts'
+import { PeerQuery, type QueryResult } from '../../../lib/fleet/join/peer-query.ts'
+import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.ts'
+import { type Mutant, replaceMethod } from '../mutants/mutant.ts'
 
 function changeViews(change: (view: QueryResult) => Partial<QueryResult>): () => void {
   return replaceMethod(PeerQuery.prototype, 'of', of => {

@@ -1,12 +1,12 @@
 /** The recovery from a lost majority with `join`, case by case, on virtual time. */
 import { expect } from 'chai'
-import { Succession } from '../../../lib/fleet/join/recovery/succession.js'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { fenceOf } from '../../../lib/model/fence.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { zxidFromBigint } from '../../../lib/model/zxid.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { at, Machines } from './machines.js'
+import { Succession } from '../../../lib/fleet/join/recovery/succession.ts'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { fenceOf } from '../../../lib/model/fence.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { zxidFromBigint } from '../../../lib/model/zxid.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { at, Machines } from './machines.ts'
 
 const FLEET = { join: at(1, 2, 3), bootstrap: { expect: 3 }, autopilot: true }
 

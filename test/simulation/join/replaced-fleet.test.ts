@@ -1,11 +1,11 @@
 /** A fleet in memory whose processes are all replaced, on virtual time (J4). Machines 1 to 3 are the old ones. */
 import { expect } from 'chai'
-import { FormerMembers } from '../../../lib/fleet/join/former-members.js'
-import type { JoinResponse } from '../../../lib/host/contracts/join-messages.js'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { at, Machines } from './machines.js'
+import { FormerMembers } from '../../../lib/fleet/join/former-members.ts'
+import type { JoinResponse } from '../../../lib/host/contracts/join-messages.ts'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { at, Machines } from './machines.ts'
 
 const [OLD, NEW] = [
   [1, 2, 3],

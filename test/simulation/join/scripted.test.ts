@@ -1,9 +1,9 @@
 /** Bootstrap, joining and rejoining, case by case, on virtual time (J1, J2, J3). */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { at, Machines } from './machines.js'
-import { scriptedBugs } from './mutants.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { at, Machines } from './machines.ts'
+import { scriptedBugs } from './mutants.ts'
 
 const BOOTSTRAPPING = { join: at(1, 2, 3), bootstrap: { expect: 3 } }
 const idOf = (machines: Machines, number: number) => machines.machine(number).opened!.id

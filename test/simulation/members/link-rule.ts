@@ -5,12 +5,12 @@
  * - That knowledge is on the disk of the peer, and is lost with it.
  * Mirrors host/links/links.ts and host/links/known-members.ts.
  */
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { describeList } from '../world/member-lists.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World, WorldObserver } from '../world/world.js'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import { describeList } from '../world/member-lists.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World, WorldObserver } from '../world/world.ts'
 
 export class LinkRule implements WorldObserver {
   /** Peers that know of a committed list. */

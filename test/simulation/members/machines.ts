@@ -6,18 +6,18 @@
  * - A peer starts with the first list, any later one, or that of a joining peer.
  */
 
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Faults } from '../faults/faults.js'
-import { isQuorum, votersIn } from '../faults/quorum.js'
-import type { MemberPlan } from '../scenario.js'
-import { describeList, memberOf } from '../world/member-lists.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World, WorldObserver } from '../world/world.js'
-import { LinkRule } from './link-rule.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Faults } from '../faults/faults.ts'
+import { isQuorum, votersIn } from '../faults/quorum.ts'
+import type { MemberPlan } from '../scenario.ts'
+import { describeList, memberOf } from '../world/member-lists.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World, WorldObserver } from '../world/world.ts'
+import { LinkRule } from './link-rule.ts'
 
 export class Machines implements WorldObserver {
   readonly #world: World

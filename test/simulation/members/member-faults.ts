@@ -2,15 +2,15 @@
  * Faults that wait for a change of voters: for the proposal or the commit of either of its two txns.
  * A change takes a few milliseconds, so faults at random times nearly always miss it.
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { isWhole } from '../faults/disk-faults.js'
-import { isQuorum, votes } from '../faults/quorum.js'
-import type { Schedule } from '../faults/schedule.js'
-import type { Strikes } from '../faults/strikes.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { WorldObserver } from '../world/world.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { isWhole } from '../faults/disk-faults.ts'
+import { isQuorum, votes } from '../faults/quorum.ts'
+import type { Schedule } from '../faults/schedule.ts'
+import type { Strikes } from '../faults/strikes.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { WorldObserver } from '../world/world.ts'
 
 export const memberFaultKinds = [
   'crashProposer',

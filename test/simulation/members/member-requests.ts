@@ -2,12 +2,12 @@
  * The changes that operators request. They do not wait for each other, so requests overlap and are based on old lists.
  * Some changes are impossible and must be refused. When the faults have ended, operators request an empty change.
  */
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { MemberChange } from '../../../lib/model/members/member-list.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { memberOf } from '../world/member-lists.js'
-import type { World } from '../world/world.js'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import type { MemberChange } from '../../../lib/model/members/member-list.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { memberOf } from '../world/member-lists.ts'
+import type { World } from '../world/world.ts'
 
 export const changeKinds = [
   'add',

@@ -2,9 +2,9 @@
  * The runs of `--members`, in which members change all the time. Runs and outages are short, so that a campaign can
  * afford thousands.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'
-import { changeKinds } from './member-requests.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.ts'
+import { changeKinds } from './member-requests.ts'
 
 /** The name of the mode. */
 export const MEMBERS = 'members'

@@ -1,8 +1,8 @@
 /** The runs with changing members hold, and reach the situations that they are there for. */
 import { expect } from 'chai'
-import { run } from '../run.js'
-import { memberFaultKinds } from './member-faults.js'
-import { changingMembersOf } from './member-scenario.js'
+import { run } from '../run.ts'
+import { memberFaultKinds } from './member-faults.ts'
+import { changingMembersOf } from './member-scenario.ts'
 
 /** Lines of a trace. world/member-lists.ts explains how lists are written. */
 const situations: Readonly<Record<string, RegExp>> = {

@@ -1,12 +1,12 @@
 /** Members whose heaps fill up. */
 import { expect } from 'chai'
-import { MemoryWatch } from '../../../lib/host/monitors/memory-watch.js'
-import { op } from '../../../lib/index.js'
-import { Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { FakeGauge } from '../../support/peers/fake-gauge.js'
-import { refused } from '../../support/refusal.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { MemoryWorld } from './memory-world.js'
+import { MemoryWatch } from '../../../lib/host/monitors/memory-watch.ts'
+import { op } from '../../../lib/index.ts'
+import { Lock, Queue, Semaphore } from '../../../lib/recipes/index.ts'
+import { FakeGauge } from '../../support/peers/fake-gauge.ts'
+import { refused } from '../../support/refusal.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { MemoryWorld } from './memory-world.ts'
 
 /** No application thread renews the sessions here, so each story opens its clients after `fill`. */
 const inThreads = () => new MemoryWorld({ thread: true })

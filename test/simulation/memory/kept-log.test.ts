@@ -1,12 +1,12 @@
 /** The log of a member of `start()` without a disk. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { LogBudget } from '../../../lib/host/log/log-budget.js'
-import { op } from '../../../lib/index.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { MemoryWorld } from './memory-world.js'
+import { LogBudget } from '../../../lib/host/log/log-budget.ts'
+import { op } from '../../../lib/index.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { MemoryWorld } from './memory-world.ts'
 
 const HALF_MIB = 'x'.repeat(512 * 1024 - 100)
 const ofStart = () => new MemoryWorld({})

@@ -1,10 +1,10 @@
 /** Three real hosts on virtual time, whose memory a story sets. */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { text } from '../../../lib/index.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { text } from '../../../lib/index.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 
 export class MemoryWorld {
   readonly time = new VirtualTime()

@@ -1,8 +1,8 @@
 /** Workers while their ensemble refuses writes for lack of space. */
 import { expect } from 'chai'
-import { Queue, Schedule } from '../../../lib/recipes/index.js'
-import { refused } from '../../support/refusal.js'
-import { MemoryWorld } from './memory-world.js'
+import { Queue, Schedule } from '../../../lib/recipes/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { MemoryWorld } from './memory-world.ts'
 
 function setSpace(world: MemoryWorld, space: 'memory' | 'disk', isLow: boolean): void {
   for (const { host } of world.ensemble.running)

@@ -1,16 +1,16 @@
 /** Mutants of identities and access checks. */
-import { multi } from '../../../lib/core/operations/writes/multi.js'
-import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
-import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
-import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { Access } from '../../../lib/core/tree/access.js'
-import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
-import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
-import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
-import type { SessionId } from '../../../lib/model/ids.js'
-import { type Identities, TRUSTED } from '../../../lib/model/tree/acl.js'
-import { acls } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { multi } from '../../../lib/core/operations/writes/multi.ts'
+import { AttachedClient } from '../../../lib/core/pipeline/clients.ts'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.ts'
+import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.ts'
+import { Access } from '../../../lib/core/tree/access.ts'
+import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.ts'
+import { ClientWatches } from '../../../lib/core/watch/client-watches.ts'
+import { WatchRegistry } from '../../../lib/core/watch/watch-registry.ts'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import { type Identities, TRUSTED } from '../../../lib/model/tree/acl.ts'
+import { acls } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 export const accessMutants: readonly Mutant[] = [
   {

@@ -4,21 +4,21 @@
  * They change the core, the log validation that all stores share (storage/log-validator.ts), or the simulated store,
  * which mirrors level-storage.ts.
  */
-import { Checkpoints } from '../../../lib/core/checkpoints.js'
-import type { Effect } from '../../../lib/core/effect.js'
-import { PeerCore } from '../../../lib/core/peer.js'
-import { Replica } from '../../../lib/core/replica.js'
-import { Learner } from '../../../lib/core/zab/learner.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { isAfter } from '../../../lib/model/zxid.js'
-import { LogValidator } from '../../../lib/storage/log-validator.js'
-import { badDisks, type ScenarioChange } from '../scenario.js'
-import { DiskContent } from '../world/disk/disk-content.js'
-import { readTree, StoredValue } from '../world/disk/disk-flaws.js'
-import { type DiskFault, SimulatedDisk } from '../world/disk/simulated-disk.js'
-import { imageOf, SimulatedStore } from '../world/disk/simulated-store.js'
-import { countAllAsDurable } from './durability.js'
-import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { Checkpoints } from '../../../lib/core/checkpoints.ts'
+import type { Effect } from '../../../lib/core/effect.ts'
+import { PeerCore } from '../../../lib/core/peer.ts'
+import { Replica } from '../../../lib/core/replica.ts'
+import { Learner } from '../../../lib/core/zab/learner.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { isAfter } from '../../../lib/model/zxid.ts'
+import { LogValidator } from '../../../lib/storage/log-validator.ts'
+import { badDisks, type ScenarioChange } from '../scenario.ts'
+import { DiskContent } from '../world/disk/disk-content.ts'
+import { readTree, StoredValue } from '../world/disk/disk-flaws.ts'
+import { type DiskFault, SimulatedDisk } from '../world/disk/simulated-disk.ts'
+import { imageOf, SimulatedStore } from '../world/disk/simulated-store.ts'
+import { countAllAsDurable } from './durability.ts'
+import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 /** Only these disk faults, at short intervals, and crashes. */
 function only(...diskFaults: readonly DiskFault[]): ScenarioChange {

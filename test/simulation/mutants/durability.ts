@@ -1,15 +1,15 @@
 /** Mutants that confirm what is not durable yet, or count entries that no peer has. */
 
-import { Outbox } from '../../../lib/core/outbox.js'
-import type { PeerCore } from '../../../lib/core/peer.js'
-import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
-import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
-import { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { Zxid } from '../../../lib/model/zxid.js'
-import { nearEnds, rotting } from '../scenario.js'
-import { SimulatedStore } from '../world/disk/simulated-store.js'
-import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { Outbox } from '../../../lib/core/outbox.ts'
+import type { PeerCore } from '../../../lib/core/peer.ts'
+import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.ts'
+import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.ts'
+import { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { Zxid } from '../../../lib/model/zxid.ts'
+import { nearEnds, rotting } from '../scenario.ts'
+import { SimulatedStore } from '../world/disk/simulated-store.ts'
+import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 /** The whole log counts as durable, also what is still being written. */
 export function countAllAsDurable(): () => void {

@@ -1,11 +1,11 @@
 /** Mutants of elections: which peer leads, in which epoch, and for how long. */
-import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import { Outbox } from '../../../lib/core/outbox.js'
-import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
-import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
-import { LeaderSynchronization } from '../../../lib/core/zab/leader-synchronization.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.ts'
+import { Outbox } from '../../../lib/core/outbox.ts'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.ts'
+import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.ts'
+import { LeaderSynchronization } from '../../../lib/core/zab/leader-synchronization.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 export const electionMutants: readonly Mutant[] = [
   {

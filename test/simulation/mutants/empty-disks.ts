@@ -1,13 +1,13 @@
 /** Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. */
 
-import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import { Bootstrap } from '../../../lib/core/election/first-start.js'
-import { HeardNotifications } from '../../../lib/core/election/heard-notifications.js'
-import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
-import { Leader } from '../../../lib/core/zab/leader.js'
-import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
-import { firstSecond, wipes } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.ts'
+import { Bootstrap } from '../../../lib/core/election/first-start.ts'
+import { HeardNotifications } from '../../../lib/core/election/heard-notifications.ts'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.ts'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.ts'
+import { firstSecond, wipes } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 const countPromises = (): (() => void) =>
   replaceMethod(LeaderDiscovery.prototype, 'onAckEpoch', onAckEpoch => {

@@ -1,11 +1,11 @@
 /** Mutants of the two arguments by which a leader may be replaced at any moment: S15 and Z33. */
-import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
-import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
-import { Service } from '../../../lib/core/service.js'
-import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.js'
-import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
-import { quickElections } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.ts'
+import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.ts'
+import { Service } from '../../../lib/core/service.ts'
+import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.ts'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.ts'
+import { quickElections } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 export const failoverMutants: readonly Mutant[] = [
   {

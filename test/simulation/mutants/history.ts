@@ -1,9 +1,9 @@
 /** Mutants that give a learner another history than the leader's, and elections that count wrongly. */
-import { BallotBox } from '../../../lib/core/election/vote.js'
-import { Outbox } from '../../../lib/core/outbox.js'
-import { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import { BallotBox } from '../../../lib/core/election/vote.ts'
+import { Outbox } from '../../../lib/core/outbox.ts'
+import { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 export const historyMutants: readonly Mutant[] = [
   {

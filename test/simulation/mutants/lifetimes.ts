@@ -1,10 +1,10 @@
 /** Mutants of the removal of containers and TTL znodes. */
-import { reap } from '../../../lib/core/operations/writes/reap.js'
-import { PeerCore } from '../../../lib/core/peer.js'
-import { Reaper } from '../../../lib/core/pipeline/leader/reaper.js'
-import { LifetimeAges } from '../../../lib/core/tree/lifetime-ages.js'
-import { lifetimes } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { reap } from '../../../lib/core/operations/writes/reap.ts'
+import { PeerCore } from '../../../lib/core/peer.ts'
+import { Reaper } from '../../../lib/core/pipeline/leader/reaper.ts'
+import { LifetimeAges } from '../../../lib/core/tree/lifetime-ages.ts'
+import { lifetimes } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 export const lifetimeMutants: readonly Mutant[] = [
   {

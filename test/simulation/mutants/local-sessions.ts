@@ -1,14 +1,14 @@
 /** Mutants of local sessions, and of the read-only service of a peer without a leader. */
 
-import type { PrepareContext } from '../../../lib/core/operations/operation.js'
-import { create } from '../../../lib/core/operations/writes/create.js'
-import { multi } from '../../../lib/core/operations/writes/multi.js'
-import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
-import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
-import { LocalSessions } from '../../../lib/core/session/local-sessions.js'
-import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
-import { falseStates, localSessions, rotting, type ScenarioChange } from '../scenario.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import type { PrepareContext } from '../../../lib/core/operations/operation.ts'
+import { create } from '../../../lib/core/operations/writes/create.ts'
+import { multi } from '../../../lib/core/operations/writes/multi.ts'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.ts'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.ts'
+import { LocalSessions } from '../../../lib/core/session/local-sessions.ts'
+import type { ForwardedRequest } from '../../../lib/model/messages/messages.ts'
+import { falseStates, localSessions, rotting, type ScenarioChange } from '../scenario.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 const neverUpgraded: ScenarioChange = { ...localSessions, localSessions: 'never upgraded' }
 

@@ -1,8 +1,8 @@
 /** A deliberate bug, patched into the code while a run lasts, and the rows of the invariants that it breaks. */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import { PeerCore } from '../../../lib/core/peer.js'
-import type { ScenarioChange } from '../scenario.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import { PeerCore } from '../../../lib/core/peer.ts'
+import type { ScenarioChange } from '../scenario.ts'
 
 export interface Mutant {
   readonly name: string

@@ -1,10 +1,10 @@
 /** Mutants of the statistics and limits of quotas. */
-import { Replica } from '../../../lib/core/replica.js'
-import { DataTree } from '../../../lib/core/tree/data-tree.js'
-import { Quotas } from '../../../lib/core/tree/quotas.js'
-import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
-import { quotas, rotting } from '../scenario.js'
-import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { Replica } from '../../../lib/core/replica.ts'
+import { DataTree } from '../../../lib/core/tree/data-tree.ts'
+import { Quotas } from '../../../lib/core/tree/quotas.ts'
+import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.ts'
+import { quotas, rotting } from '../scenario.ts'
+import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 const isStatistics = (path: string) => path.endsWith('/zookeeper_stats')
 

@@ -1,18 +1,18 @@
 /** Mutants of sessions: their lifetime, their owner, and the state that ends with them. */
 
-import { PendingSessions } from '../../../lib/core/operations/pending-sessions.js'
-import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
-import { ClientTable } from '../../../lib/core/pipeline/clients.js'
-import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
-import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.js'
-import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.js'
-import { LocalLeases } from '../../../lib/core/session/local-leases.js'
-import { SessionIds } from '../../../lib/core/session/session-ids.js'
-import { SessionTable } from '../../../lib/core/session/session-table.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { lagging } from '../scenario.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import { PendingSessions } from '../../../lib/core/operations/pending-sessions.ts'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.ts'
+import { ClientTable } from '../../../lib/core/pipeline/clients.ts'
+import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.ts'
+import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.ts'
+import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.ts'
+import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.ts'
+import { LocalLeases } from '../../../lib/core/session/local-leases.ts'
+import { SessionIds } from '../../../lib/core/session/session-ids.ts'
+import { SessionTable } from '../../../lib/core/session/session-table.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { lagging } from '../scenario.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 export const sessionMutants: readonly Mutant[] = [
   {

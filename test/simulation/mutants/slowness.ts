@@ -1,9 +1,9 @@
 /** Mutants of how slow or stalled peers behave. */
-import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { Handover, HandoverPause } from '../../../lib/core/zab/handover.js'
-import { LogLatency } from '../../../lib/core/zab/log-latency.js'
-import { evenlySlow, slowLeader, stalls } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.ts'
+import { Handover, HandoverPause } from '../../../lib/core/zab/handover.ts'
+import { LogLatency } from '../../../lib/core/zab/log-latency.ts'
+import { evenlySlow, slowLeader, stalls } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 export const slownessMutants: readonly Mutant[] = [
   {

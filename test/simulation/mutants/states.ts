@@ -1,10 +1,10 @@
 /** Mutants of how a peer treats a diverged state (Z31). Only runs with corrupted states kill them. */
-import { Roles } from '../../../lib/core/roles.js'
-import { Divergence } from '../../../lib/core/zab/divergence.js'
-import { Leader } from '../../../lib/core/zab/leader.js'
-import { StateChecksums } from '../../../lib/core/zab/state-checksums.js'
-import { falseStates } from '../scenario.js'
-import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { Roles } from '../../../lib/core/roles.ts'
+import { Divergence } from '../../../lib/core/zab/divergence.ts'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import { StateChecksums } from '../../../lib/core/zab/state-checksums.ts'
+import { falseStates } from '../scenario.ts'
+import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 export const stateMutants: readonly Mutant[] = [
   {

@@ -1,10 +1,10 @@
 /** Mutants of the rule for steps without housekeeping. */
-import { Checkpoints } from '../../../lib/core/checkpoints.js'
-import { FailureDetector } from '../../../lib/core/liveness/failure-detector.js'
-import { Liveness } from '../../../lib/core/liveness/liveness.js'
-import { Handover } from '../../../lib/core/zab/handover.js'
-import { quickElections, slowLeader } from '../scenario.js'
-import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
+import { Checkpoints } from '../../../lib/core/checkpoints.ts'
+import { FailureDetector } from '../../../lib/core/liveness/failure-detector.ts'
+import { Liveness } from '../../../lib/core/liveness/liveness.ts'
+import { Handover } from '../../../lib/core/zab/handover.ts'
+import { quickElections, slowLeader } from '../scenario.ts'
+import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts'
 
 export const steadyStateMutants: readonly Mutant[] = [
   {

@@ -1,12 +1,12 @@
 /** Mutants of synchronisation: how a learner gets the leader's history, and what the leader assumes that it has. */
 
-import { Leader } from '../../../lib/core/zab/leader.js'
-import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
-import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
-import { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { flapping } from '../scenario.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.ts'
+import { LearnerProgress } from '../../../lib/core/zab/learner-progress.ts'
+import { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import { ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { flapping } from '../scenario.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 export const synchronizationMutants: readonly Mutant[] = [
   {

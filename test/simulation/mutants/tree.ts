@@ -1,16 +1,16 @@
 /** Mutants of the checks of writes against the tree, and of their application. */
 
-import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
-import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'
-import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
-import { RequestStages } from '../../../lib/core/pipeline/request-stages.js'
-import { ZnodeTable } from '../../../lib/core/table/znode-table.js'
-import { DataTree } from '../../../lib/core/tree/data-tree.js'
-import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
-import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { lagging } from '../scenario.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.ts'
+import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.ts'
+import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.ts'
+import { RequestStages } from '../../../lib/core/pipeline/request-stages.ts'
+import { ZnodeTable } from '../../../lib/core/table/znode-table.ts'
+import { DataTree } from '../../../lib/core/tree/data-tree.ts'
+import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.ts'
+import type { ForwardedRequest } from '../../../lib/model/messages/messages.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { lagging } from '../scenario.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 export const treeMutants: readonly Mutant[] = [
   {

@@ -1,9 +1,9 @@
 /** Mutants of watches: which clients are notified of a change, and how often. */
-import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
-import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
-import { WatchTable } from '../../../lib/core/watch/watch-table.js'
-import { parentOf } from '../../../lib/model/tree/path.js'
-import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
+import { ClientWatches } from '../../../lib/core/watch/client-watches.ts'
+import { WatchRegistry } from '../../../lib/core/watch/watch-registry.ts'
+import { WatchTable } from '../../../lib/core/watch/watch-table.ts'
+import { parentOf } from '../../../lib/model/tree/path.ts'
+import { changeEffects, type Mutant, replaceMethod } from './mutant.ts'
 
 export const watchMutants: readonly Mutant[] = [
   {

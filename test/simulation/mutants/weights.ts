@@ -2,14 +2,14 @@
  * Mutants that count members instead of their weight. Three members may then pass for a quorum although their weight is
  * too small.
  */
-import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import type { Quorum } from '../../../lib/core/quorum/quorum.js'
-import { majority } from '../../../lib/core/quorum/quorum.js'
-import { Leader } from '../../../lib/core/zab/leader.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Notification, PeerMessage } from '../../../lib/model/messages/messages.js'
-import { weights } from '../scenario.js'
-import { type Mutant, replaceMethod } from './mutant.js'
+import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.ts'
+import type { Quorum } from '../../../lib/core/quorum/quorum.ts'
+import { majority } from '../../../lib/core/quorum/quorum.ts'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Notification, PeerMessage } from '../../../lib/model/messages/messages.ts'
+import { weights } from '../scenario.ts'
+import { type Mutant, replaceMethod } from './mutant.ts'
 
 function withQuorum(leader: Leader, quorum: Quorum, act: () => void): void {
   Object.defineProperty(leader, 'quorum', { value: quorum, configurable: true })

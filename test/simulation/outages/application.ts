@@ -1,8 +1,8 @@
 /** An application in an outage: a client with default options. It writes, and has what an outage may cost it. */
-import type { Client } from '../../../lib/client/client.js'
-import { type Lease, Lock } from '../../../lib/recipes/index.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { type Lease, Lock } from '../../../lib/recipes/index.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 
 /** Every application that holds something watches this znode. */
 export const WATCHED = '/watched'

@@ -1,11 +1,11 @@
 /** Links that work in one direction, are cut or flap, and followers that stall (L10, L12). */
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { type Bug, plays } from '../scripted/played.js'
-import { noPreVote, stalledPeerAccuses } from './detector-bugs.js'
-import { blocked, cut, frozen, onlyReceives, onlySends, type Rhythm, repeated } from './member-faults.js'
-import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
-import { WORST_MS } from './silent-leader.js'
-import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { type Bug, plays } from '../scripted/played.ts'
+import { noPreVote, stalledPeerAccuses } from './detector-bugs.ts'
+import { blocked, cut, frozen, onlyReceives, onlySends, type Rhythm, repeated } from './member-faults.ts'
+import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.ts'
+import { WORST_MS } from './silent-leader.ts'
+import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.ts'
 
 /** Troubles one follower, and returns the function that ends it. */
 type OfFollower = (outage: Outage, follower: VirtualPeer) => () => void

@@ -1,14 +1,14 @@
 /** Leaders change every 2 s for as long as a test lasts. What a leader waits for must still end. */
 
-import { protocolOptions } from '../../../lib/core/protocol-options.js'
-import { AgeRelay } from '../../../lib/core/zab/age-relay.js'
-import { Learner } from '../../../lib/core/zab/learner.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { HostScript } from '../scripted/host-script.js'
-import { type Bug, plays } from '../scripted/played.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.ts'
+import { AgeRelay } from '../../../lib/core/zab/age-relay.ts'
+import { Learner } from '../../../lib/core/zab/learner.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { HostScript } from '../scripted/host-script.ts'
+import { type Bug, plays } from '../scripted/played.ts'
 
 const TERM_MS = 2000
 const TIMEOUT_MS = 10_000

@@ -1,15 +1,15 @@
 /** Mutants of the failure detector. They cost elections, and break no promise of safety. */
 
-import { FailureDetector } from '../../../lib/core/liveness/failure-detector.js'
-import { Liveness } from '../../../lib/core/liveness/liveness.js'
-import { ProbeTimeout } from '../../../lib/core/liveness/probe-timeout.js'
-import { InFlightBytes } from '../../../lib/core/pipeline/in-flight-bytes.js'
-import { Roles } from '../../../lib/core/roles.js'
-import { Link } from '../../../lib/host/links/link.js'
-import { Links } from '../../../lib/host/links/links.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
-import type { Bug } from '../scripted/played.js'
+import { FailureDetector } from '../../../lib/core/liveness/failure-detector.ts'
+import { Liveness } from '../../../lib/core/liveness/liveness.ts'
+import { ProbeTimeout } from '../../../lib/core/liveness/probe-timeout.ts'
+import { InFlightBytes } from '../../../lib/core/pipeline/in-flight-bytes.ts'
+import { Roles } from '../../../lib/core/roles.ts'
+import { Link } from '../../../lib/host/links/link.ts'
+import { Links } from '../../../lib/host/links/links.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.ts'
+import type { Bug } from '../scripted/played.ts'
 
 function together(...undos: readonly (() => void)[]): () => void {
   return () => {

@@ -1,11 +1,11 @@
 /** Each outage in every setting: 50 trials, and 30 minutes of noise. */
-import { badLinks } from './bad-links.js'
-import { costs } from './costs.js'
-import { lasting } from './lasting.js'
-import { noise } from './noise.js'
-import { silentConnection } from './silent-connection.js'
-import { silentLeader } from './silent-leader.js'
-import { full } from './size.js'
+import { badLinks } from './bad-links.ts'
+import { costs } from './costs.ts'
+import { lasting } from './lasting.ts'
+import { noise } from './noise.ts'
+import { silentConnection } from './silent-connection.ts'
+import { silentLeader } from './silent-leader.ts'
+import { full } from './size.ts'
 
 describe('outages with default options, at full size', function () {
   this.timeout(600_000)

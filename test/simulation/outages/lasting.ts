@@ -1,12 +1,12 @@
 /** Faults that last or recur. Progress and the number of elections are checked while they do (L12, L16). */
-import type { Client } from '../../../lib/client/client.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { type Bug, plays } from '../scripted/played.js'
-import * as bugs from './detector-bugs.js'
-import { blocked, frozen, repeated, slowLinks } from './member-faults.js'
-import { Outage, type OutageOptions } from './outage.js'
-import { WORST_MS } from './silent-leader.js'
-import { describeSetting, type Size, seedsUpTo, settings } from './size.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { type Bug, plays } from '../scripted/played.ts'
+import * as bugs from './detector-bugs.ts'
+import { blocked, frozen, repeated, slowLinks } from './member-faults.ts'
+import { Outage, type OutageOptions } from './outage.ts'
+import { WORST_MS } from './silent-leader.ts'
+import { describeSetting, type Size, seedsUpTo, settings } from './size.ts'
 
 const THREE = { seed: 1, voters: 3, observers: 0, writers: 'all', writePauseMs: 1000 } as const
 /** It takes this many until a quorum has seen two leaders return. */

@@ -1,6 +1,6 @@
 /** What happens to members and links in an outage. Each trouble returns the function that ends it. */
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { Outage } from './outage.js'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { Outage } from './outage.ts'
 
 export type Fault = (outage: Outage, member: VirtualPeer) => () => void
 

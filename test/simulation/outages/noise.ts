@@ -1,12 +1,12 @@
 /** Trouble that all members have causes no election (L12). A leader that alone has it hands over (L13). */
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { plays } from '../scripted/played.js'
-import { noLengthening } from './detector-bugs.js'
-import { blocked, frozen, type Rhythm, repeated } from './member-faults.js'
-import { Outage } from './outage.js'
-import { WORST_MS } from './silent-leader.js'
-import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { plays } from '../scripted/played.ts'
+import { noLengthening } from './detector-bugs.ts'
+import { blocked, frozen, type Rhythm, repeated } from './member-faults.ts'
+import { Outage } from './outage.ts'
+import { WORST_MS } from './silent-leader.ts'
+import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.ts'
 
 interface Noise {
   /** How each process pauses, independently of the others. */

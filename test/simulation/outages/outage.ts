@@ -2,19 +2,19 @@
  * An ensemble with default options, real hosts and clients, on virtual time. A test strikes a member, and measures
  * what the others notice. The checkers of scripts with hosts watch it.
  */
-import { text } from '../../../lib/client/values/codec.js'
-import { protocolOptions } from '../../../lib/core/protocol-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { isAfter } from '../../../lib/model/zxid.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { ApplicationThread } from '../channels/application-thread.js'
-import { ClientMachine } from '../channels/client-machine.js'
-import { clientPort } from '../channels/client-ports.js'
-import { HostScript } from '../scripted/host-script.js'
-import { Application, WATCHED } from './application.js'
+import { text } from '../../../lib/client/values/codec.ts'
+import { protocolOptions } from '../../../lib/core/protocol-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { isAfter } from '../../../lib/model/zxid.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import { ApplicationThread } from '../channels/application-thread.ts'
+import { ClientMachine } from '../channels/client-machine.ts'
+import { clientPort } from '../channels/client-ports.ts'
+import { HostScript } from '../scripted/host-script.ts'
+import { Application, WATCHED } from './application.ts'
 
 export const { tickMs: TICK_MS } = protocolOptions()
 /** Longer than `syncLimitTicks`, and than the default timeout of a session with its rounding. */

@@ -1,11 +1,11 @@
 /** A few trials of each outage. full-size.test.ts has them all. */
-import { badLinks } from './bad-links.js'
-import { costs } from './costs.js'
-import { lasting } from './lasting.js'
-import { noise } from './noise.js'
-import { silentConnection } from './silent-connection.js'
-import { silentLeader } from './silent-leader.js'
-import { quick } from './size.js'
+import { badLinks } from './bad-links.ts'
+import { costs } from './costs.ts'
+import { lasting } from './lasting.ts'
+import { noise } from './noise.ts'
+import { silentConnection } from './silent-connection.ts'
+import { silentLeader } from './silent-leader.ts'
+import { quick } from './size.ts'
 
 describe('outages with default options', function () {
   this.timeout(120_000)

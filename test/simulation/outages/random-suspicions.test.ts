@@ -1,10 +1,10 @@
 /** Safety does not rest on the failure detector: with one that suspects at random, every checker stays silent. */
 import { expect } from 'chai'
-import { SHORT_PROBE_TIMEOUT_MS } from '../probe-timeouts.js'
-import { recipeRun } from '../recipes/recipe-run.js'
-import { run } from '../run.js'
-import { quickElections } from '../scenario.js'
-import { suspectAtRandom } from './detector-bugs.js'
+import { SHORT_PROBE_TIMEOUT_MS } from '../probe-timeouts.ts'
+import { recipeRun } from '../recipes/recipe-run.ts'
+import { run } from '../run.ts'
+import { quickElections } from '../scenario.ts'
+import { suspectAtRandom } from './detector-bugs.ts'
 
 describe('a failure detector that suspects at random', function () {
   this.timeout(120_000)

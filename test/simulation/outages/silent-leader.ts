@@ -1,13 +1,13 @@
 /** The leader goes silent: how soon the others write again, and that they lose nothing (L10, L11). */
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { Violation } from '../checkers/violation.js'
-import { plays } from '../scripted/played.js'
-import { restartsLengthenTheWait } from './detector-bugs.js'
-import { cutOff, type Fault, frozen, silences } from './member-faults.js'
-import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
-import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { Violation } from '../checkers/violation.ts'
+import { plays } from '../scripted/played.ts'
+import { restartsLengthenTheWait } from './detector-bugs.ts'
+import { cutOff, type Fault, frozen, silences } from './member-faults.ts'
+import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.ts'
+import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.ts'
 
 const MEDIAN_MS = 500
 /** Up to one failover in seven takes longer than that, so the median of a few seeds may too. */

@@ -1,5 +1,5 @@
 /** How much of each scenario runs, and the ensembles that it runs in. */
-import type { OutageOptions } from './outage.js'
+import type { OutageOptions } from './outage.ts'
 
 export interface Size {
   /** The seeds of a scenario that measures times. */

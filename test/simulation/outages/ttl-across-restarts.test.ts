@@ -1,9 +1,9 @@
 /** A TTL znode ends although no process lives as long as its TTL, and neither a clock nor a stop ends it early. */
-import { LifetimeAges } from '../../../lib/core/tree/lifetime-ages.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { HostScript } from '../scripted/host-script.js'
-import { type Bug, plays } from '../scripted/played.js'
+import { LifetimeAges } from '../../../lib/core/tree/lifetime-ages.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { HostScript } from '../scripted/host-script.ts'
+import { type Bug, plays } from '../scripted/played.ts'
 
 const MINUTE_MS = 60_000
 const TTL_MS = 4 * MINUTE_MS

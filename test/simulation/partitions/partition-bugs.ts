@@ -1,10 +1,10 @@
 /** Mutants of elections in a partial partition. Each leaves out one of the rules that together give L1. */
-import { Campaign } from '../../../lib/core/election/campaign.js'
-import { QuorumCheck } from '../../../lib/core/liveness/quorum-check.js'
-import { Roles } from '../../../lib/core/roles.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import type { Bug } from '../scripted/played.js'
+import { Campaign } from '../../../lib/core/election/campaign.ts'
+import { QuorumCheck } from '../../../lib/core/liveness/quorum-check.ts'
+import { Roles } from '../../../lib/core/roles.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import type { Bug } from '../scripted/played.ts'
 
 export const noCampaign: Bug = {
   name: 'a voter never asks for votes itself',

@@ -1,13 +1,13 @@
 /** One partial partition that lasts, with default options. All checkers of the core watch it. */
-import { protocolOptions } from '../../../lib/core/protocol-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { compareZxid } from '../../../lib/model/zxid.js'
-import { isQuorumOf, votersIn } from '../faults/quorum.js'
-import { Script } from '../scripted/script.js'
-import type { Writer } from '../scripted/writer.js'
-import { memberOf } from '../world/member-lists.js'
-import type { WorldOptions } from '../world/world.js'
-import type { Graph } from './graphs.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { compareZxid } from '../../../lib/model/zxid.ts'
+import { isQuorumOf, votersIn } from '../faults/quorum.ts'
+import { Script } from '../scripted/script.ts'
+import type { Writer } from '../scripted/writer.ts'
+import { memberOf } from '../world/member-lists.ts'
+import type { WorldOptions } from '../world/world.ts'
+import type { Graph } from './graphs.ts'
 
 export const LEADS_WITHIN_MS = 5000
 /** Longer than `initLimitTicks`, the longest timeout of a role. */

@@ -1,7 +1,7 @@
 /** L1 in every partial partition of three and five voters, while it lasts. */
 import { expect } from 'chai'
-import { allGraphs, type Graph, permutations, upToSymmetry } from './graphs.js'
-import { partition, type Setting } from './partition.js'
+import { allGraphs, type Graph, permutations, upToSymmetry } from './graphs.ts'
+import { partition, type Setting } from './partition.ts'
 
 /**
  * The shapes in which a voter reaches a quorum, and yet none can lead for some order of the logs: each such voter meets

@@ -2,14 +2,14 @@
  * An application with several callers of each recipe.
  * - When its client has ended, it opens another one. When its process has ended, it restarts in the next one.
  */
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Verdict } from '../host/checkers/verdict.js'
-import type { Site } from '../host/site.js'
-import { Life } from './life.js'
-import type { Trial } from './trials/trial.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import type { Verdict } from '../host/checkers/verdict.ts'
+import type { Site } from '../host/site.ts'
+import { Life } from './life.ts'
+import type { Trial } from './trials/trial.ts'
 
 export interface ApplicationDependencies {
   readonly name: string

@@ -1,16 +1,16 @@
 /** Mutants of the bus, and the rows that they break. */
 
-import { encodeFrame, Type } from '../../../lib/recipes/bus/frames.js'
-import { Link } from '../../../lib/recipes/bus/link.js'
-import { Requests } from '../../../lib/recipes/bus/requests.js'
-import { Route } from '../../../lib/recipes/bus/route.js'
-import { Share } from '../../../lib/recipes/bus/share.js'
-import { Subscriptions } from '../../../lib/recipes/bus/subscriptions.js'
-import { Partition } from '../../../lib/recipes/groups/partition.js'
-import type { Lease } from '../../../lib/recipes/index.js'
-import { every } from '../host/mutants/host-mutant.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import type { RecipeMutant } from './recipe-scenario.js'
+import { encodeFrame, Type } from '../../../lib/recipes/bus/frames.ts'
+import { Link } from '../../../lib/recipes/bus/link.ts'
+import { Requests } from '../../../lib/recipes/bus/requests.ts'
+import { Route } from '../../../lib/recipes/bus/route.ts'
+import { Share } from '../../../lib/recipes/bus/share.ts'
+import { Subscriptions } from '../../../lib/recipes/bus/subscriptions.ts'
+import { Partition } from '../../../lib/recipes/groups/partition.ts'
+import type { Lease } from '../../../lib/recipes/index.ts'
+import { every } from '../host/mutants/host-mutant.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import type { RecipeMutant } from './recipe-scenario.ts'
 
 const broadcasts = { rows: ['K15'], scenario: { recipes: ['bus'] } }
 const owners = { rows: ['K16'], scenario: { recipes: ['bus-owners'] } }

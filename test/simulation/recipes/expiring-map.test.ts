@@ -1,7 +1,7 @@
 /** Maps whose entries expire, under faults and wrong clocks, and the mutants of their checker. */
 import { expect } from 'chai'
-import { importMutant } from '../store-rules/source-mutant.js'
-import * as entry from './recipe-run.js'
+import { importMutant } from '../store-rules/source-mutant.ts'
+import * as entry from './recipe-run.ts'
 
 const SEEDS_MAX = 40
 const EARLY = /deleted before its time/

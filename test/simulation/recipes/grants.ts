@@ -6,11 +6,11 @@
  * - K4: no contender overtakes an earlier one.
  */
 
-import type { Lease } from '../../../lib/recipes/index.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed, ZnodeState } from '../host/checkers/chain.js'
-import type { Life } from './life.js'
+import type { Lease } from '../../../lib/recipes/index.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Chain, Committed, ZnodeState } from '../host/checkers/chain.ts'
+import type { Life } from './life.ts'
 
 export interface Held {
   /** What is held, such as `the lock`. */

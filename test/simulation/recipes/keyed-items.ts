@@ -3,10 +3,10 @@
  * Each put has a value of its own. The sequence says which is the last of its key, and what each claim has found.
  * K18: a postponement holds for its delay, and is no failure.
  */
-import { nameOf, parentOf } from '../../../lib/model/tree/path.js'
-import type { QueueItem } from '../../../lib/recipes/index.js'
-import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed } from '../host/checkers/chain.js'
+import { nameOf, parentOf } from '../../../lib/model/tree/path.ts'
+import type { QueueItem } from '../../../lib/recipes/index.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Chain, Committed } from '../host/checkers/chain.ts'
 
 export interface KeyedPut {
   readonly key: string

@@ -3,12 +3,12 @@
  * - Nothing that a caller does after the end of its process has an effect: its calls never return.
  * - A call of a recipe fails only with the codes that it may have (K5).
  */
-import type { Client } from '../../../lib/client/client.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { WaitOptions } from '../../../lib/recipes/index.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { Violation } from '../checkers/violation.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import type { WaitOptions } from '../../../lib/recipes/index.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import { Violation } from '../checkers/violation.ts'
 
 /** A timeout that no run reaches. The client's own one would hide a write that never ends (K5). */
 export const PATIENT_MS = 24 * 3_600_000

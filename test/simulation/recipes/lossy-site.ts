@@ -2,13 +2,13 @@
  * An application in the process of a peer. Answers in flight can be lost: the client then attaches again, while its
  * requests may still take effect.
  */
-import type { Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.js'
-import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { PeerSite } from '../host/host-sites.js'
+import type { Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.ts'
+import { type Client, openClient } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
+import { PeerSite } from '../host/host-sites.ts'
 
 export class LossySite extends PeerSite {
   readonly #random: SeededRandom

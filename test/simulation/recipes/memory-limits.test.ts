@@ -3,16 +3,16 @@
  * The checker: the answers for a key must count 1, 2, 3 and so on, each once.
  */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import type { Client } from '../../../lib/index.js'
-import { RateLimiter } from '../../../lib/recipes/index.js'
-import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
-import { KeyCounts } from '../../../lib/recipes/rate-limiter/memory/key-counts.js'
-import { KeyHandover } from '../../../lib/recipes/rate-limiter/memory/key-handover.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { upTo } from '../../support/peers/observations.js'
-import { replaceMethod } from '../mutants/mutant.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import type { Client } from '../../../lib/index.ts'
+import { RateLimiter } from '../../../lib/recipes/index.ts'
+import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.ts'
+import { KeyCounts } from '../../../lib/recipes/rate-limiter/memory/key-counts.ts'
+import { KeyHandover } from '../../../lib/recipes/rate-limiter/memory/key-handover.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { upTo } from '../../support/peers/observations.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
 
 const { TEST_SEED = '1' } = process.env
 const SEEDS = 12

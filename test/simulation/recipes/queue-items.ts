@@ -3,12 +3,12 @@
  * - Each value is put once, and is in the queue at most once.
  * - It leaves only after a taker has marked it done.
  */
-import { parentOf } from '../../../lib/model/tree/path.js'
-import type { QueueItem } from '../../../lib/recipes/index.js'
-import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed } from '../host/checkers/chain.js'
-import type { Store } from './store.js'
-import type { Unsettled } from './trials/trial.js'
+import { parentOf } from '../../../lib/model/tree/path.ts'
+import type { QueueItem } from '../../../lib/recipes/index.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Chain, Committed } from '../host/checkers/chain.ts'
+import type { Store } from './store.ts'
+import type { Unsettled } from './trials/trial.ts'
 
 interface Item {
   /** Its znode, also after its end. Undefined until it is in the queue. */

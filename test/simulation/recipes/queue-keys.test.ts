@@ -1,7 +1,7 @@
 /** The simulation of a queue's keys, controls and concurrency, and a mutant for each of their promises. */
 import { expect } from 'chai'
-import { importMutant } from '../store-rules/source-mutant.js'
-import * as entry from './recipe-run.js'
+import { importMutant } from '../store-rules/source-mutant.ts'
+import * as entry from './recipe-run.ts'
 
 const ENTRY = 'test/simulation/recipes/recipe-run.ts'
 const SEEDS_MAX = 40

@@ -1,15 +1,15 @@
 /** Mutants of the batches, suspects, keys and controls of a queue. queue-keys.test.ts has more of the last two. */
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { isUnknown } from '../../../lib/recipes/lease/scope.js'
-import { PutSteps } from '../../../lib/recipes/queue/puts/put-steps.js'
-import { QueueWriter } from '../../../lib/recipes/queue/puts/queue-writer.js'
-import { Queue } from '../../../lib/recipes/queue/queue.js'
-import { QueueItem } from '../../../lib/recipes/queue/queue-item.js'
-import { SharedFinishes } from '../../../lib/recipes/queue/shared-finishes.js'
-import { RunningItems } from '../../../lib/recipes/queue/workers/running-items.js'
-import { WorkerSlots } from '../../../lib/recipes/queue/workers/worker-slots.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.js'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { isUnknown } from '../../../lib/recipes/lease/scope.ts'
+import { PutSteps } from '../../../lib/recipes/queue/puts/put-steps.ts'
+import { QueueWriter } from '../../../lib/recipes/queue/puts/queue-writer.ts'
+import { Queue } from '../../../lib/recipes/queue/queue.ts'
+import { QueueItem } from '../../../lib/recipes/queue/queue-item.ts'
+import { SharedFinishes } from '../../../lib/recipes/queue/shared-finishes.ts'
+import { RunningItems } from '../../../lib/recipes/queue/workers/running-items.ts'
+import { WorkerSlots } from '../../../lib/recipes/queue/workers/worker-slots.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.ts'
 
 const workers: RecipeScenarioChange = { recipes: ['queue-workers'] }
 const keys: RecipeScenarioChange = { recipes: ['queue-keys'] }

@@ -1,13 +1,13 @@
 /** The ensemble of one run: real peers with short times, small logs and clocks that drift. */
 
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Logger } from '../../../lib/platform/logger.js'
-import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
-import { channelOptions } from '../channels/channel-sites.js'
-import { REAPS } from '../host/checkers/reaped.js'
-import type { RecipeScenario } from './recipe-scenario.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Logger } from '../../../lib/platform/logger.ts'
+import type { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { channelOptions } from '../channels/channel-sites.ts'
+import { REAPS } from '../host/checkers/reaped.ts'
+import type { RecipeScenario } from './recipe-scenario.ts'
 
 const TICK_MS = 200
 

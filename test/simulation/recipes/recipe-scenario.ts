@@ -2,10 +2,10 @@
  * The scenario of a seed for the simulation of recipes. It is drawn from the seed, so that runs differ in shape.
  * Its fields are those of ../host/host-scenario.ts, so that ../campaign/smaller.ts and ../host/host-faults.ts take it.
  */
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { HostFaultKind, HostScenario } from '../host/host-scenario.js'
-import { probeTimeoutOf } from '../probe-timeouts.js'
-import { drawnTrials } from './trials/trials.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { HostFaultKind, HostScenario } from '../host/host-scenario.ts'
+import { probeTimeoutOf } from '../probe-timeouts.ts'
+import { drawnTrials } from './trials/trials.ts'
 
 export interface RecipeScenario
   extends Pick<

@@ -3,9 +3,9 @@
  * Each mutant is found by the row that it breaks.
  */
 import { expect } from 'chai'
-import { testKills } from '../mutants/run/kill-tests.js'
-import { recipeMutants } from './recipe-mutants.js'
-import { recipeRun } from './recipe-run.js'
+import { testKills } from '../mutants/run/kill-tests.ts'
+import { recipeMutants } from './recipe-mutants.ts'
+import { recipeRun } from './recipe-run.ts'
 
 const OTHER_SEEDS_MAX = 40
 

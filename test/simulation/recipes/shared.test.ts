@@ -1,7 +1,7 @@
 /** Shared values and maps under faults, and the mutants of their checker. */
 import { expect } from 'chai'
-import { importMutant } from '../store-rules/source-mutant.js'
-import * as entry from './recipe-run.js'
+import { importMutant } from '../store-rules/source-mutant.ts'
+import * as entry from './recipe-run.ts'
 
 const BATCHES = 'lib/client/shared/write-batches.ts'
 const VIEW = 'lib/client/calls/transaction-view.ts'

@@ -3,11 +3,11 @@
  * - Writes arrive late, also those of holders that have died or lost their lease.
  * - `overtaken` counts the writes that a store without fences would have taken from a former holder.
  */
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
-import { Violation } from '../checkers/violation.js'
-import type { Verdict } from '../host/checkers/verdict.js'
-import type { Grants, Held } from './grants.js'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.ts'
+import { Violation } from '../checkers/violation.ts'
+import type { Verdict } from '../host/checkers/verdict.ts'
+import type { Grants, Held } from './grants.ts'
 
 export interface StoreDependencies {
   readonly timeline: Timeline

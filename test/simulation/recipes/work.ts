@@ -1,8 +1,8 @@
 /** What holders do with a lease, whichever recipe it is from. */
-import type { Chain } from '../host/checkers/chain.js'
-import type { Held } from './grants.js'
-import type { Store } from './store.js'
-import type { TrialWorld, Unsettled } from './trials/trial.js'
+import type { Chain } from '../host/checkers/chain.ts'
+import type { Held } from './grants.ts'
+import type { Store } from './store.ts'
+import type { TrialWorld, Unsettled } from './trials/trial.ts'
 
 /** The writes of a holder that works for some seconds. Faults often end its session meanwhile. */
 const LONG = 50

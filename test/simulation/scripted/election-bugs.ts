@@ -1,15 +1,15 @@
 /** Mutants of elections and epochs that only scripts use. Most reproduce the bug of a ticket. */
-import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import type { PeerCore } from '../../../lib/core/peer.js'
-import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
-import { Roles } from '../../../lib/core/roles.js'
-import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
-import { Leader } from '../../../lib/core/zab/leader.js'
-import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { zxid } from '../../../lib/model/zxid.js'
-import { changeEffects, replaceGetter, replaceMethod } from '../mutants/mutant.js'
-import type { Bug } from './played.js'
+import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.ts'
+import type { PeerCore } from '../../../lib/core/peer.ts'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.ts'
+import { Roles } from '../../../lib/core/roles.ts'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.ts'
+import { Leader } from '../../../lib/core/zab/leader.ts'
+import { LearnerProgress } from '../../../lib/core/zab/learner-progress.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { changeEffects, replaceGetter, replaceMethod } from '../mutants/mutant.ts'
+import type { Bug } from './played.ts'
 
 export const roundForEpoch: Bug = {
   name: 'who is settled says its round where its epoch should be',

@@ -5,19 +5,19 @@
  * - `end()` closes all peers and checks that nothing is left (R3).
  * Mirrors script.ts.
  */
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { text } from '../../../lib/client/values/codec.js'
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { sameDigest } from '../../../lib/model/tree/digest.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { Violation } from '../checkers/violation.js'
-import { Chain } from '../host/checkers/chain.js'
-import { Verdict } from '../host/checkers/verdict.js'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { sameDigest } from '../../../lib/model/tree/digest.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import { Violation } from '../checkers/violation.ts'
+import { Chain } from '../host/checkers/chain.ts'
+import { Verdict } from '../host/checkers/verdict.ts'
 
 type StepListener = (peer: PeerId, input: Input, effects: readonly Effect[]) => void
 

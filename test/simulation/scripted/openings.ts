@@ -1,8 +1,8 @@
 /** The beginnings that many scripts share. Peer 3 of three leads, unless there are more peers. */
 
-import { isAfter } from '../../../lib/model/zxid.js'
-import type { WorldOptions } from '../world/world.js'
-import { Script } from './script.js'
+import { isAfter } from '../../../lib/model/zxid.ts'
+import type { WorldOptions } from '../world/world.ts'
+import { Script } from './script.ts'
 
 type Options = Partial<WorldOptions>
 

@@ -4,9 +4,9 @@
  * - The same holds for a script that fails by another row.
  */
 
-import { Violation } from '../checkers/violation.js'
-import { hostMutants } from '../host/mutants/host-mutants.js'
-import { mutants } from '../mutants/mutants.js'
+import { Violation } from '../checkers/violation.ts'
+import { hostMutants } from '../host/mutants/host-mutants.ts'
+import { mutants } from '../mutants/mutants.ts'
 
 export interface Bug {
   readonly name: string

@@ -2,13 +2,13 @@
  * A client without a library: the requests and events exactly as they pass between client and peer. Like a remote
  * client, it has one-shot watches and a session that outlives the attachment.
  */
-import type { AttachOptions } from '../../../lib/client/channel/channel.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import type { Response } from '../../../lib/model/messages/response.js'
-import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
-import type { Identities } from '../../../lib/model/tree/acl.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import type { AttachOptions } from '../../../lib/client/channel/channel.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import type { Response } from '../../../lib/model/messages/response.ts'
+import type { WatchEvent } from '../../../lib/model/messages/watch-event.ts'
+import type { Identities } from '../../../lib/model/tree/acl.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 
 export interface RawClient {
   /** Undefined until the client is attached. */

@@ -1,11 +1,11 @@
 /** The record of a script: every message as sent and as received, every change of a disk, and every effect. */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { DiskChange } from '../world/disk/simulated-disk.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World, WorldObserver } from '../world/world.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { DiskChange } from '../world/disk/simulated-disk.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World, WorldObserver } from '../world/world.ts'
 
 type Message<K extends PeerMessage['kind']> = Extract<PeerMessage, { readonly kind: K }>
 

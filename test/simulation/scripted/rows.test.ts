@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { expect } from 'chai'
-import { excused, rows, titled } from './rows.js'
+import { excused, rows, titled } from './rows.ts'
 
 describe('the scenarios from known bugs', () => {
   it('are each a test here, or have a reason why not', () => {

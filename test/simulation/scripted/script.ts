@@ -4,21 +4,21 @@
  *   reason.
  * - Messages or writes that are held back wait until they are released. Messages behind them on the link wait, too.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { compareZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
-import { type Check, makeCheckers } from '../checkers/checkers.js'
-import type { Ledger } from '../checkers/ledger.js'
-import { Violation } from '../checkers/violation.js'
-import { close, converged, states } from '../run.js'
-import type { DiskOperation } from '../world/disk/simulated-disk.js'
-import type { Call } from '../world/simulated-client.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import { World, type WorldOptions } from '../world/world.js'
-import { Recording } from './recording.js'
-import { Writer } from './writer.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { compareZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import { type Check, makeCheckers } from '../checkers/checkers.ts'
+import type { Ledger } from '../checkers/ledger.ts'
+import { Violation } from '../checkers/violation.ts'
+import { close, converged, states } from '../run.ts'
+import type { DiskOperation } from '../world/disk/simulated-disk.ts'
+import type { Call } from '../world/simulated-client.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import { World, type WorldOptions } from '../world/world.ts'
+import { Recording } from './recording.ts'
+import { Writer } from './writer.ts'
 
 export interface Held {
   /** Something is held back at the moment. */

@@ -4,13 +4,13 @@
  * - A script uses writer.ts for writes, and this client for what happens to a session.
  */
 
-import type { ErrorCode } from '../../../lib/model/errors.js'
-import type { SessionId } from '../../../lib/model/ids.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
-import { type CreateMode, EPHEMERAL } from '../../../lib/model/tree/create-mode.js'
-import type { Call, SimulatedClient } from '../world/simulated-client.js'
-import type { Script } from './script.js'
+import type { ErrorCode } from '../../../lib/model/errors.ts'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
+import { type CreateMode, EPHEMERAL } from '../../../lib/model/tree/create-mode.ts'
+import type { Call, SimulatedClient } from '../world/simulated-client.ts'
+import type { Script } from './script.ts'
 
 const PING_MS = 100
 

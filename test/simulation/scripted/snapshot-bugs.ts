@@ -1,11 +1,11 @@
 /** Mutants that only scripts use: of the content of a checkpoint, and of the handling of a missing one. */
-import { Replica } from '../../../lib/core/replica.js'
-import type { SessionRecord } from '../../../lib/model/tree/session-record.js'
-import { sameZxid } from '../../../lib/model/zxid.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { emptyCheckpoint } from '../world/disk/disk-content.js'
-import { SimulatedStore } from '../world/disk/simulated-store.js'
-import type { Bug } from './played.js'
+import { Replica } from '../../../lib/core/replica.ts'
+import type { SessionRecord } from '../../../lib/model/tree/session-record.ts'
+import { sameZxid } from '../../../lib/model/zxid.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { emptyCheckpoint } from '../world/disk/disk-content.ts'
+import { SimulatedStore } from '../world/disk/simulated-store.ts'
+import type { Bug } from './played.ts'
 
 export const treeTakenForEmpty: Bug = {
   name: 'a missing tree is taken for an empty one',

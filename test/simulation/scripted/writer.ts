@@ -3,13 +3,13 @@
  * peer only if the script says so.
  */
 
-import type { ErrorCode } from '../../../lib/model/errors.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../lib/model/tree/create-mode.js'
-import type { Call, SimulatedClient } from '../world/simulated-client.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
+import type { ErrorCode } from '../../../lib/model/errors.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../lib/model/tree/create-mode.ts'
+import type { Call, SimulatedClient } from '../world/simulated-client.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
 
 const PING_MS = 150
 

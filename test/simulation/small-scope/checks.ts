@@ -3,14 +3,14 @@
  * applied.
  * The rows are those of docs/internals/guarantees.md.
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, ZERO } from '../../../lib/model/zxid.js'
-import { isQuorumAmong } from '../faults/quorum.js'
-import { describeMembers } from '../world/member-lists.js'
-import { FIRST_LIST } from './small-changes.js'
-import { type Disk, type DiskOperation, idsOf, keyOf, type State, Violation } from './state.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, ZERO } from '../../../lib/model/zxid.ts'
+import { isQuorumAmong } from '../faults/quorum.ts'
+import { describeMembers } from '../world/member-lists.ts'
+import { FIRST_LIST } from './small-changes.ts'
+import { type Disk, type DiskOperation, idsOf, keyOf, type State, Violation } from './state.ts'
 
 /** Checks every state. */
 export function check(state: State): void {

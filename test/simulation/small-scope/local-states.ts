@@ -6,12 +6,12 @@
  * Some steps also run from a second path to the same state, and must have the same effects. This tests
  * describe-state.ts.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import { PeerCore, type PeerInitial } from '../../../lib/core/peer.js'
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import { deepFreeze } from '../world/deep-freeze.js'
-import { describe, digest } from './describe-state.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import { PeerCore, type PeerInitial } from '../../../lib/core/peer.ts'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import { deepFreeze } from '../world/deep-freeze.ts'
+import { describe, digest } from './describe-state.ts'
 
 export interface Local {
   readonly number: number

@@ -8,8 +8,8 @@
  * - --mutant runs with a mutant of test/simulation/mutants.
  */
 import { parseArgs } from 'node:util'
-import { mutants } from '../mutants/mutants.js'
-import { search } from './search.js'
+import { mutants } from '../mutants/mutants.ts'
+import { search } from './search.ts'
 
 const { values } = parseArgs({
   options: {

@@ -7,12 +7,12 @@
  *   seen.
  */
 import { createHash } from 'node:crypto'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { check } from './checks.js'
-import { LocalStates } from './local-states.js'
-import { completedIn } from './small-changes.js'
-import { SmallWorld } from './small-world.js'
-import { type Event, keyOf, type Scope, type State, type Violation } from './state.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { check } from './checks.ts'
+import { LocalStates } from './local-states.ts'
+import { completedIn } from './small-changes.ts'
+import { SmallWorld } from './small-world.ts'
+import { type Event, keyOf, type Scope, type State, type Violation } from './state.ts'
 
 export interface SearchOptions {
   readonly scope: Scope

@@ -1,11 +1,11 @@
 /** The changes of members in the small world: peer 4 joins three voters, and then any of the four leaves. */
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { memberOf } from '../world/member-lists.js'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { memberOf } from '../world/member-lists.ts'
 
 export const JOINER = 4 as PeerId
 export const FIRST_LIST: EnsembleConfig = { version: ZERO, members: [1, 2, 3].map(id => memberOf(id)) }

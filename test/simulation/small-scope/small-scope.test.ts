@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { FROM_SOURCES } from '../../support/children.js'
+import { FROM_SOURCES } from '../../support/children.ts'
 
 /** Runs the search in a separate process, because open-fields.mjs changes the cores there. */
 function search(...args: readonly string[]): { readonly status: number | null; readonly said: string } {

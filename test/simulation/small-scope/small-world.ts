@@ -8,21 +8,21 @@
  * - After a crash, the disk has done either none or all of its outstanding operations.
  */
 
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerInitial } from '../../../lib/core/peer.js'
-import { protocolOptions } from '../../../lib/core/protocol-options.js'
-import type { ClientId, LinkId, PeerId } from '../../../lib/model/ids.js'
-import type { MemberChange } from '../../../lib/model/members/member-list.js'
-import { TRUSTED } from '../../../lib/model/tree/acl.js'
-import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
-import { formatZxid, isAfter, isAtMost, later, ZERO } from '../../../lib/model/zxid.js'
-import { HistoryRanges } from '../../../lib/storage/log-validator.js'
-import { access } from '../../support/access.js'
-import { checkOperation, logAfter, observe } from './checks.js'
-import { describe } from './describe-state.js'
-import type { LocalStates, Step } from './local-states.js'
-import { changesAt, FIRST_LIST, JOINER, JOINERS_LIST } from './small-changes.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerInitial } from '../../../lib/core/peer.ts'
+import { protocolOptions } from '../../../lib/core/protocol-options.ts'
+import type { ClientId, LinkId, PeerId } from '../../../lib/model/ids.ts'
+import type { MemberChange } from '../../../lib/model/members/member-list.ts'
+import { TRUSTED } from '../../../lib/model/tree/acl.ts'
+import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.ts'
+import { formatZxid, isAfter, isAtMost, later, ZERO } from '../../../lib/model/zxid.ts'
+import { HistoryRanges } from '../../../lib/storage/log-validator.ts'
+import { access } from '../../support/access.ts'
+import { checkOperation, logAfter, observe } from './checks.ts'
+import { describe } from './describe-state.ts'
+import type { LocalStates, Step } from './local-states.ts'
+import { changesAt, FIRST_LIST, JOINER, JOINERS_LIST } from './small-changes.ts'
 import {
   change,
   changeEnd,
@@ -41,7 +41,7 @@ import {
   type Stream,
   tidy,
   Violation,
-} from './state.js'
+} from './state.ts'
 
 const LIFE_MS = 1_000_000
 const LAST_CXID = 1000

@@ -2,13 +2,13 @@
  * The parts of the small world as immutable values: peers with their disks, links with their messages, and the
  * knowledge of an observer that sees everything.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { ClientId, LinkId, PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { describe } from './describe-state.js'
-import type { Local } from './local-states.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { ClientId, LinkId, PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { Epochs } from '../../../lib/model/messages/log-summary.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { describe } from './describe-state.ts'
+import type { Local } from './local-states.ts'
 
 export interface Scope {
   readonly txns: number

@@ -2,11 +2,11 @@
  * The decisions that the model leaves to the pure functions of lib/, so that the search tests those.
  * Each translates the model's state, and keeps its results, because the search asks the same many times.
  */
-import { MemberLists } from '../../../lib/core/quorum/member-lists.js'
-import { tieBreakClaim } from '../../../lib/core/tie-break.js'
-import type { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import { assess, type Survivor } from '../../../lib/fleet/join/recovery/assessment.js'
-import { leaderContent, namedDuring, reviewRecord } from '../../../lib/fleet/store/leader-rules.js'
+import { MemberLists } from '../../../lib/core/quorum/member-lists.ts'
+import { tieBreakClaim } from '../../../lib/core/tie-break.ts'
+import type { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import { assess, type Survivor } from '../../../lib/fleet/join/recovery/assessment.ts'
+import { leaderContent, namedDuring, reviewRecord } from '../../../lib/fleet/store/leader-rules.ts'
 import {
   type FleetRecord,
   lostBy,
@@ -15,17 +15,17 @@ import {
   processName,
   type RecordContent,
   relationOf,
-} from '../../../lib/fleet/store/record.js'
-import { reviewRegistration } from '../../../lib/fleet/store/registration.js'
-import { replacementOf } from '../../../lib/fleet/store/replacement.js'
-import { survivorStep } from '../../../lib/fleet/store/survivor-rules.js'
-import { mayClaim } from '../../../lib/fleet/store/tie-breaker.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import { bootstrapIdField, successorOf } from '../../../lib/model/members/lineage.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { idAt, type List, positionOf, type StoreRecord, setOf } from './state.js'
+} from '../../../lib/fleet/store/record.ts'
+import { reviewRegistration } from '../../../lib/fleet/store/registration.ts'
+import { replacementOf } from '../../../lib/fleet/store/replacement.ts'
+import { survivorStep } from '../../../lib/fleet/store/survivor-rules.ts'
+import { mayClaim } from '../../../lib/fleet/store/tie-breaker.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import { bootstrapIdField, successorOf } from '../../../lib/model/members/lineage.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { idAt, type List, positionOf, type StoreRecord, setOf } from './state.ts'
 
 /** What a survivor answers. */
 export interface Answer {

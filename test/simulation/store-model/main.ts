@@ -5,9 +5,9 @@
  * - --only takes the scopes or rules whose name has this text.
  */
 import { parseArgs } from 'node:util'
-import type { Rule } from './rules.js'
-import { large, refutedIn } from './scopes.js'
-import { search } from './search.js'
+import type { Rule } from './rules.ts'
+import { large, refutedIn } from './scopes.ts'
+import { search } from './search.ts'
 
 const { values } = parseArgs({
   options: { only: { type: 'string', default: '' }, mutants: { type: 'boolean', default: false } },

@@ -1,6 +1,6 @@
 /** What the search tries. The design must hold in each of these scopes. */
-import type { Rule } from './rules.js'
-import type { Scope } from './search.js'
+import type { Rule } from './rules.ts'
+import type { Scope } from './search.ts'
 
 const one = { members: 'AB', voters: 'A' }
 const two = { members: 'AB', voters: 'AB' }

@@ -1,6 +1,6 @@
 /** Visits every state of a scope, breadth first. So a counterexample is a shortest one. */
-import type { Design, Rule } from './rules.js'
-import { type Budget, canWin, covers, emptyMember, lastList, type State, type Step, votersOf } from './state.js'
+import type { Design, Rule } from './rules.ts'
+import { type Budget, canWin, covers, emptyMember, lastList, type State, type Step, votersOf } from './state.ts'
 import {
   claim,
   crash,
@@ -12,8 +12,8 @@ import {
   stop,
   takeEffect,
   wait,
-} from './store.js'
-import { zabSteps } from './zab.js'
+} from './store.ts'
+import { zabSteps } from './zab.ts'
 
 export interface Scope extends Partial<Budget> {
   readonly members: string

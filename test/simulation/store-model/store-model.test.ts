@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { importMutant } from '../store-rules/source-mutant.js'
-import type { Rule } from './rules.js'
-import { refutedIn, small } from './scopes.js'
-import { search } from './search.js'
+import { importMutant } from '../store-rules/source-mutant.ts'
+import type { Rule } from './rules.ts'
+import { refutedIn, small } from './scopes.ts'
+import { search } from './search.ts'
 
 describe('the model of the store', function () {
   this.timeout(120_000)

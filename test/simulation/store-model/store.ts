@@ -14,8 +14,8 @@ import {
   recordAllowsClaim,
   registeredRecord,
   survivorsMayGoOn,
-} from './decisions.js'
-import type { Design } from './rules.js'
+} from './decisions.ts'
+import type { Design } from './rules.ts'
 import {
   change,
   covers,
@@ -36,7 +36,7 @@ import {
   subsetsOf,
   votersOf,
   type Write,
-} from './state.js'
+} from './state.ts'
 
 function send(state: State, { id }: Member, fields: Partial<StoreRecord>, answer: Write['answer'], unproved = '') {
   const write = { by: id, expected: state.record, record: { ...state.record, ...fields }, answer, unproved }

@@ -2,7 +2,7 @@
  * Zab with joint consensus, in coarse steps. ../small-scope/ searches the real code in fine ones.
  * There is no network: a partition or a freeze is a run in which some members take no step together.
  */
-import type { Design } from './rules.js'
+import type { Design } from './rules.ts'
 import {
   canWin,
   change,
@@ -20,7 +20,7 @@ import {
   startsWith,
   subsetsOf,
   votersOf,
-} from './state.js'
+} from './state.ts'
 
 export function* zabSteps(state: State, member: Member, design: Design): Generator<Step> {
   if (member.ensemble === 0) return

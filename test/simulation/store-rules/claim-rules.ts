@@ -1,10 +1,10 @@
 /** Which voter may claim a tie-break, and use it. */
-import type { FleetRecord } from '../../../lib/fleet/store/record.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { isAfter, zxid } from '../../../lib/model/zxid.js'
-import type { Instance } from '../fleet/store/instance.js'
-import { nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.js'
-import { entryOf, type RuleRun, type RuleTest, type RuleTests, statusOf } from './rule-test.js'
+import type { FleetRecord } from '../../../lib/fleet/store/record.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { isAfter, zxid } from '../../../lib/model/zxid.ts'
+import type { Instance } from '../fleet/store/instance.ts'
+import { nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.ts'
+import { entryOf, type RuleRun, type RuleTest, type RuleTests, statusOf } from './rule-test.ts'
 
 const CORE = 'lib/core/tie-break.ts'
 const HOST = 'lib/fleet/store/tie-breaker.ts'

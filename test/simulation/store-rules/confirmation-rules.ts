@@ -1,7 +1,7 @@
 /** When a leader may tell a client that the store has its write. The model has no clients. */
-import { RECORD_READ_MS } from '../../../lib/model/timing.js'
-import { RECORD, storeFaults } from '../fleet/store/virtual-store.js'
-import { ofAnotherFleet, type RuleTests } from './rule-test.js'
+import { RECORD_READ_MS } from '../../../lib/model/timing.ts'
+import { RECORD, storeFaults } from '../fleet/store/virtual-store.ts'
+import { ofAnotherFleet, type RuleTests } from './rule-test.ts'
 
 const OWNS_RECORD = 'async #ownsRecord(signal: AbortSignal): Promise<boolean> {'
 

@@ -1,9 +1,9 @@
 /** When the record drops the process of a member that has left. */
-import { openClient } from '../../../lib/client/client.js'
-import { processIn } from '../../../lib/fleet/store/record.js'
-import type { Instance } from '../fleet/store/instance.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { entryOf, RULE, type RuleRun, type RuleTest, type RuleTests } from './rule-test.js'
+import { openClient } from '../../../lib/client/client.ts'
+import { processIn } from '../../../lib/fleet/store/record.ts'
+import type { Instance } from '../fleet/store/instance.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { entryOf, RULE, type RuleRun, type RuleTest, type RuleTests } from './rule-test.ts'
 
 const STOP = 'lib/host/members/graceful-stop.ts'
 const CHANNELS = 'lib/host/clients/local-channel.ts'

@@ -1,9 +1,9 @@
 /** What members do with a record that a failover of the store may have taken back in time. */
-import { bootstrapIdOf } from '../../../lib/model/members/lineage.js'
-import type { Instance } from '../fleet/store/instance.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { storeFaults } from '../fleet/store/virtual-store.js'
-import { entryOf, RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.js'
+import { bootstrapIdOf } from '../../../lib/model/members/lineage.ts'
+import type { Instance } from '../fleet/store/instance.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { storeFaults } from '../fleet/store/virtual-store.ts'
+import { entryOf, RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.ts'
 
 const FAILOVER = 'lib/fleet/store/failover.ts'
 const KEEPER = 'lib/fleet/store/record-keeper.ts'

@@ -1,13 +1,13 @@
 /** What a leader writes into the record, and how long its lease lasts. */
 
-import { processIn } from '../../../lib/fleet/store/record.js'
-import { submitChange } from '../../../lib/host/members/member-changes.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../lib/model/members/lineage.js'
-import { isAfter } from '../../../lib/model/zxid.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { isRecordWrite, nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.js'
-import { entryOf, ofAnotherFleet, RULE, type RuleRun, type RuleTests, statusOf } from './rule-test.js'
+import { processIn } from '../../../lib/fleet/store/record.ts'
+import { submitChange } from '../../../lib/host/members/member-changes.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../lib/model/members/lineage.ts'
+import { isAfter } from '../../../lib/model/zxid.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { isRecordWrite, nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.ts'
+import { entryOf, ofAnotherFleet, RULE, type RuleRun, type RuleTests, statusOf } from './rule-test.ts'
 
 const KEEPER = 'lib/fleet/store/record-keeper.ts'
 const RULES = 'lib/fleet/store/leader-rules.ts'

@@ -1,11 +1,11 @@
 /** A directory whose mounts do not share their file locks. */
-import { hasUnsharedLocks } from '../../../lib/fleet/store/record.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { Instance } from '../fleet/store/instance.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { RECORD } from '../fleet/store/virtual-store.js'
-import { entryOf, RULE, type RuleRun, type RuleTest, type RuleTests } from './rule-test.js'
-import type { SourceChange } from './source-mutant.js'
+import { hasUnsharedLocks } from '../../../lib/fleet/store/record.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
+import type { Instance } from '../fleet/store/instance.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { RECORD } from '../fleet/store/virtual-store.ts'
+import { entryOf, RULE, type RuleRun, type RuleTest, type RuleTests } from './rule-test.ts'
+import type { SourceChange } from './source-mutant.ts'
 
 const TEST = 'lib/fleet/store/processes/lock-test.ts'
 

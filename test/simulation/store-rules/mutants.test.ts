@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { RULE } from './rule-test.js'
-import { importMutant } from './source-mutant.js'
-import * as real from './store-rules.js'
+import { RULE } from './rule-test.ts'
+import { importMutant } from './source-mutant.ts'
+import * as real from './store-rules.ts'
 
 const ENTRY = 'test/simulation/store-rules/store-rules.ts'
 /** The assertion would stop some mutants before their test sees them. */

@@ -1,8 +1,8 @@
 /** What keeps a fleet from having two arbiters. The model has one store, which loses nothing. */
-import { RECORD_READ_MS } from '../../../lib/model/timing.js'
-import { joinOf, SecondStore } from '../fleet/store/second-store.js'
-import { RECORD, storeFaults } from '../fleet/store/virtual-store.js'
-import { type RuleTests, statusOf } from './rule-test.js'
+import { RECORD_READ_MS } from '../../../lib/model/timing.ts'
+import { joinOf, SecondStore } from '../fleet/store/second-store.ts'
+import { RECORD, storeFaults } from '../fleet/store/virtual-store.ts'
+import { type RuleTests, statusOf } from './rule-test.ts'
 
 export const oneStoreRules = {
   'an instance on a copy of the store does not join': [

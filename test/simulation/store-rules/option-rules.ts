@@ -1,11 +1,11 @@
 /** Members with different options. The first instance leads, and has the value that is less safe. */
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { storeKeysOf } from '../../../lib/platform/auth/store-keys.js'
-import { decodeIndex } from '../../../lib/store/backup-index.js'
-import { decrypt } from '../../../lib/store/object-cipher.js'
-import { type Instance, SECRET } from '../fleet/store/instance.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
+import { storeKeysOf } from '../../../lib/platform/auth/store-keys.ts'
+import { decodeIndex } from '../../../lib/store/backup-index.ts'
+import { decrypt } from '../../../lib/store/object-cipher.ts'
+import { type Instance, SECRET } from '../fleet/store/instance.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.ts'
 
 const SHARED = 'lib/host/options/shared-options.ts'
 const RECORDED = 'lib/fleet/store/processes/recorded-options.ts'

@@ -1,6 +1,6 @@
 /** What a member writes when it stops, and when it returns with its disk. */
-import { processIn } from '../../../lib/fleet/store/record.js'
-import { entryOf, RULE, type RuleTests, SET_UP } from './rule-test.js'
+import { processIn } from '../../../lib/fleet/store/record.ts'
+import { entryOf, RULE, type RuleTests, SET_UP } from './rule-test.ts'
 
 const REGISTRATION = 'lib/fleet/store/registration.ts'
 

@@ -1,16 +1,16 @@
 /** The test of one rule: a short story of real peers, and the mutant that it must catch. */
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import { decodeRecord, encodeRecord, type FleetRecord } from '../../../lib/fleet/store/record.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import { bootstrapIdField } from '../../../lib/model/members/lineage.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { storeKeysOf } from '../../../lib/platform/auth/store-keys.js'
-import { decrypt, encrypt } from '../../../lib/store/object-cipher.js'
-import { type Instance, SECRET } from '../fleet/store/instance.js'
-import type { Setting } from '../fleet/store/setting.js'
-import type { StoredFleet } from '../fleet/store/stored-fleet.js'
-import { isRecordWrite, RECORD } from '../fleet/store/virtual-store.js'
-import type { SourceChange } from './source-mutant.js'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import { decodeRecord, encodeRecord, type FleetRecord } from '../../../lib/fleet/store/record.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import { bootstrapIdField } from '../../../lib/model/members/lineage.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { storeKeysOf } from '../../../lib/platform/auth/store-keys.ts'
+import { decrypt, encrypt } from '../../../lib/store/object-cipher.ts'
+import { type Instance, SECRET } from '../fleet/store/instance.ts'
+import type { Setting } from '../fleet/store/setting.ts'
+import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { isRecordWrite, RECORD } from '../fleet/store/virtual-store.ts'
+import type { SourceChange } from './source-mutant.ts'
 
 export interface RuleTest {
   /** Tells the tests of one rule apart. */

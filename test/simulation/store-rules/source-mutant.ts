@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
-import { root } from '../../support/built.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
+import { root } from '../../support/built.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
 
 export interface SourceChange {
   /** From the root of the repository. */

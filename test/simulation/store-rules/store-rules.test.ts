@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { changed, importMutant } from './source-mutant.js'
-import * as real from './store-rules.js'
+import { changed, importMutant } from './source-mutant.ts'
+import * as real from './store-rules.ts'
 
 const ENTRY = 'test/simulation/store-rules/store-rules.ts'
 const { TEST_SEED = '1' } = process.env

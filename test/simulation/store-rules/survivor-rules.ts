@@ -3,17 +3,17 @@
  * replacement, so nothing else has prevented it.
  */
 
-import { Recovery } from '../../../lib/fleet/join/recovery/recovery.js'
-import type { MemberState } from '../../../lib/host/contracts/join-messages.js'
-import type { Copy } from '../../../lib/host/contracts/loss.js'
-import { withOnlyVoter } from '../../../lib/model/members/changed-members.js'
-import { bootstrapIdOf } from '../../../lib/model/members/lineage.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { Instance } from '../fleet/store/instance.js'
-import { SESSION_MAX_MS, type StoredFleet } from '../fleet/store/stored-fleet.js'
-import { storeFaults } from '../fleet/store/virtual-store.js'
-import { replaceGetter } from '../mutants/mutant.js'
-import { entryOf, ofAnotherFleet, type RuleRun, type RuleTests } from './rule-test.js'
+import { Recovery } from '../../../lib/fleet/join/recovery/recovery.ts'
+import type { MemberState } from '../../../lib/host/contracts/join-messages.ts'
+import type { Copy } from '../../../lib/host/contracts/loss.ts'
+import { withOnlyVoter } from '../../../lib/model/members/changed-members.ts'
+import { bootstrapIdOf } from '../../../lib/model/members/lineage.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { Instance } from '../fleet/store/instance.ts'
+import { SESSION_MAX_MS, type StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { storeFaults } from '../fleet/store/virtual-store.ts'
+import { replaceGetter } from '../mutants/mutant.ts'
+import { entryOf, ofAnotherFleet, type RuleRun, type RuleTests } from './rule-test.ts'
 
 const RULES = 'lib/fleet/store/survivor-rules.ts'
 const SURVIVOR = 'lib/fleet/store/survivor.ts'

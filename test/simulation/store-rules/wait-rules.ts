@@ -1,8 +1,8 @@
 /** What proves the end of a voter, and how long a new instance waits. The model has no ports, sessions or time. */
-import { bootstrapIdOf } from '../../../lib/model/members/lineage.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { SESSION_MAX_MS, type StoredFleet } from '../fleet/store/stored-fleet.js'
-import { RULE, type RuleRun, type RuleTests } from './rule-test.js'
+import { bootstrapIdOf } from '../../../lib/model/members/lineage.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import { SESSION_MAX_MS, type StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { RULE, type RuleRun, type RuleTests } from './rule-test.ts'
 
 const JUDGE = 'lib/host/process-end.ts'
 const ENDED_VOTERS = 'lib/fleet/store/ended-voters.ts'

@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { stories } from './stories.js'
+import { stories } from './stories.ts'
 
 export const PAGE = fileURLToPath(new URL('README.md', import.meta.url))
 

@@ -4,16 +4,16 @@
  * Always holds: no line has a time, a session or a number of an operation. What several peers do at one moment is one
  * line. So the text changes with the protocol, and with nothing else.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import type { Proposal, Txn } from '../../../lib/model/messages/txn.js'
-import { formatZxid, type Zxid } from '../../../lib/model/zxid.js'
-import { describeList } from '../world/member-lists.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World, WorldObserver } from '../world/world.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import type { Proposal, Txn } from '../../../lib/model/messages/txn.ts'
+import { formatZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import { describeList } from '../world/member-lists.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World, WorldObserver } from '../world/world.ts'
 
 interface Line {
   readonly from: Set<string>

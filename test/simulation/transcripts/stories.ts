@@ -2,11 +2,11 @@
  * The scripts of the transcripts: a write, an election, a synchronisation and a reconfiguration.
  * All messages take equally long, and so do all writes to a disk. Only session ids are random.
  */
-import type { PeerId } from '../../../lib/model/ids.js'
-import { Script } from '../scripted/script.js'
-import { memberOf } from '../world/member-lists.js'
-import type { WorldOptions } from '../world/world.js'
-import { Recorder } from './recorder.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { Script } from '../scripted/script.ts'
+import { memberOf } from '../world/member-lists.ts'
+import type { WorldOptions } from '../world/world.ts'
+import { Recorder } from './recorder.ts'
 
 export interface Story {
   readonly title: string

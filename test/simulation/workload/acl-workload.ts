@@ -5,10 +5,10 @@
  * All choices come from a stream of its own.
  */
 
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.js'
-import { type Acl, type AclEntry, type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.js'
-import { PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../../lib/model/tree/create-mode.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.ts'
+import { type Acl, type AclEntry, type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.ts'
+import { PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../../lib/model/tree/create-mode.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 
 const ALICE = { scheme: 'digest', id: 'alice:a' }
 const BOB = { scheme: 'digest', id: 'bob:b' }

@@ -3,8 +3,8 @@
  * One additional client sends them, with random numbers of its own. So the other clients behave as they do without it.
  */
 
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
 import {
   CONTAINER,
   type CreateMode,
@@ -13,8 +13,8 @@ import {
   PERSISTENT,
   PERSISTENT_SEQUENTIAL_WITH_TTL,
   PERSISTENT_WITH_TTL,
-} from '../../../lib/model/tree/create-mode.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
+} from '../../../lib/model/tree/create-mode.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 
 const encoder = new TextEncoder()
 

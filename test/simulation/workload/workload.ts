@@ -4,24 +4,24 @@
  * The data of every write is unique, which exposes a write that took effect twice.
  */
 
-import type { ErrorCode } from '../../../lib/model/errors.js'
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.js'
+import type { ErrorCode } from '../../../lib/model/errors.ts'
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.ts'
 import {
   EPHEMERAL,
   EPHEMERAL_SEQUENTIAL,
   PERSISTENT,
   PERSISTENT_SEQUENTIAL,
-} from '../../../lib/model/tree/create-mode.js'
-import { bytesOfData } from '../../../lib/model/tree/znode-data.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { MemberRequests } from '../members/member-requests.js'
-import type { Scenario } from '../scenario.js'
-import type { Call, ClientOwner, SimulatedClient } from '../world/simulated-client.js'
-import type { SimulatedPeer } from '../world/simulated-peer.js'
-import type { World } from '../world/world.js'
-import { AclRequests, initialIdentities } from './acl-workload.js'
-import { LifetimeRequests, QuotaRequests, type Requests } from './requests.js'
+} from '../../../lib/model/tree/create-mode.ts'
+import { bytesOfData } from '../../../lib/model/tree/znode-data.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { MemberRequests } from '../members/member-requests.ts'
+import type { Scenario } from '../scenario.ts'
+import type { Call, ClientOwner, SimulatedClient } from '../world/simulated-client.ts'
+import type { SimulatedPeer } from '../world/simulated-peer.ts'
+import type { World } from '../world/world.ts'
+import { AclRequests, initialIdentities } from './acl-workload.ts'
+import { LifetimeRequests, QuotaRequests, type Requests } from './requests.ts'
 
 const PATHS = ['/a', '/b', '/a/x', '/a/y', '/b/z', '/a/x/deep']
 

@@ -4,13 +4,13 @@
  * - An error that would stop a peer from starting is thrown.
  */
 
-import type { Now } from '../../../lib/core/input.js'
-import { PeerCore, type PeerInitial } from '../../../lib/core/peer.js'
-import { Access } from '../../../lib/core/tree/access.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { standardSchemes } from '../../../lib/platform/auth/authenticator.js'
-import type { SimulatedDisk } from './disk/simulated-disk.js'
+import type { Now } from '../../../lib/core/input.ts'
+import { PeerCore, type PeerInitial } from '../../../lib/core/peer.ts'
+import { Access } from '../../../lib/core/tree/access.ts'
+import { hasCode } from '../../../lib/model/errors.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { standardSchemes } from '../../../lib/platform/auth/authenticator.ts'
+import type { SimulatedDisk } from './disk/simulated-disk.ts'
 
 const access = new Access(standardSchemes())
 

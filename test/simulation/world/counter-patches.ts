@@ -1,11 +1,11 @@
 /** The product has no option for most of the starts of counter-starts.ts, so they are patched in, like mutants. */
-import { TreeContents } from '../../../lib/core/tree/tree-contents.js'
-import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
-import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
-import { CONTAINER_SENTINEL, type Znode } from '../../../lib/model/tree/znode.js'
-import { sameZxid, ZERO, zxid } from '../../../lib/model/zxid.js'
-import { replaceMethod } from '../mutants/mutant.js'
-import { type CounterStarts, firstCounter } from './counter-starts.js'
+import { TreeContents } from '../../../lib/core/tree/tree-contents.ts'
+import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.ts'
+import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.ts'
+import { CONTAINER_SENTINEL, type Znode } from '../../../lib/model/tree/znode.ts'
+import { sameZxid, ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { replaceMethod } from '../mutants/mutant.ts'
+import { type CounterStarts, firstCounter } from './counter-starts.ts'
 
 /** Patches the core, and returns the function that undoes it. */
 export function startCounters(starts: CounterStarts): () => void {

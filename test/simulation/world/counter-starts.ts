@@ -2,9 +2,9 @@
  * Where the counters of a world start. No run is long enough to use up 32 bits, so some runs start near the ends.
  * The product has no option for most of these, so they are patched in, like mutants.
  */
-import { EPOCHS_END, HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
-import { MAX_COUNTER } from '../../../lib/model/zxid.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { EPOCHS_END, HIGH_EPOCH_MIN } from '../../../lib/model/fence.ts'
+import { MAX_COUNTER } from '../../../lib/model/zxid.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 
 export interface CounterStarts {
   readonly epoch: number

@@ -3,9 +3,9 @@
  * - before and after each message it sends, each write, and each role it takes
  * - between a write and its completion
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerPhase, PeerStatus } from '../../../lib/core/peer-status.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerPhase, PeerStatus } from '../../../lib/core/peer-status.ts'
 
 const messages = [
   'notification',

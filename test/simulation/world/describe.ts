@@ -1,11 +1,11 @@
 /** Inputs and effects as short lines, for traces and their hash. */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { Input } from '../../../lib/core/input.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Response } from '../../../lib/model/messages/response.js'
-import type { Proposal, Txn } from '../../../lib/model/messages/txn.js'
-import { formatZxid, type Zxid } from '../../../lib/model/zxid.js'
-import { describeList } from './member-lists.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { Input } from '../../../lib/core/input.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { Response } from '../../../lib/model/messages/response.ts'
+import type { Proposal, Txn } from '../../../lib/model/messages/txn.ts'
+import { formatZxid, type Zxid } from '../../../lib/model/zxid.ts'
+import { describeList } from './member-lists.ts'
 
 export function describeInput(input: Input): string {
   switch (input.kind) {

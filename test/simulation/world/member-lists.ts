@@ -3,12 +3,12 @@
  * It reads only proposals, so it does not depend on the list that a peer uses.
  */
 
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { votersIn } from '../faults/quorum.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { votersIn } from '../faults/quorum.ts'
 
 export interface ProposedList extends DynamicConfig {
   /** Of its txn. The two lists of one change have the same version. */

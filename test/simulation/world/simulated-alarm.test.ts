@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { World } from './world.js'
+import { World } from './world.ts'
 
 describe('a simulated peer', () => {
   const world = () => {

@@ -3,7 +3,7 @@
  * - Setting it replaces the time set before.
  * - It goes off late, never early.
  */
-import type { SimulatedClock } from './simulated-clock.js'
+import type { SimulatedClock } from './simulated-clock.ts'
 
 interface AlarmHost {
   /** The time of the world. */

@@ -6,17 +6,17 @@
  * - The workload makes all decisions.
  * Mirrors client/session/session.ts and host/clients/local-channel.ts.
  */
-import type { Attachment, Input } from '../../../lib/core/input.js'
-import type { ErrorCode } from '../../../lib/model/errors.js'
-import type { ClientId, SessionId } from '../../../lib/model/ids.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import type { Response } from '../../../lib/model/messages/response.js'
-import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
-import { type Identities, joinedIdentities, TRUSTED } from '../../../lib/model/tree/acl.js'
-import { isAfter, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { CounterStarts } from './counter-starts.js'
-import type { ClientEffect, SimulatedPeer } from './simulated-peer.js'
+import type { Attachment, Input } from '../../../lib/core/input.ts'
+import type { ErrorCode } from '../../../lib/model/errors.ts'
+import type { ClientId, SessionId } from '../../../lib/model/ids.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import type { Response } from '../../../lib/model/messages/response.ts'
+import type { WatchEvent } from '../../../lib/model/messages/watch-event.ts'
+import { type Identities, joinedIdentities, TRUSTED } from '../../../lib/model/tree/acl.ts'
+import { isAfter, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { CounterStarts } from './counter-starts.ts'
+import type { ClientEffect, SimulatedPeer } from './simulated-peer.ts'
 
 export interface Call {
   readonly number: number

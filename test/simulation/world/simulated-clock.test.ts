@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SimulatedClock } from './simulated-clock.js'
+import { SimulatedClock } from './simulated-clock.ts'
 
 describe('simulated clock', () => {
   it('runs with the world, at an offset', () => {

@@ -4,7 +4,7 @@
  * - The wall clock may show any time, or be frozen.
  * - Timers may be coarse, but never go off early.
  */
-import type { Now } from '../../../lib/core/input.js'
+import type { Now } from '../../../lib/core/input.ts'
 
 export class SimulatedClock {
   /** Wall clock minus the world's time; faults move it. */

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { EventQueue } from '../../../lib/testing/event-queue.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { SimulatedNetwork } from './simulated-network.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { EventQueue } from '../../../lib/testing/event-queue.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { SimulatedNetwork } from './simulated-network.ts'
 
 const [one, two] = [1, 2] as PeerId[] as [PeerId, PeerId]
 

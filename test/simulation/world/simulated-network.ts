@@ -6,11 +6,11 @@
  * - Messages into a blocked direction wait, as with TCP. A link may outlive a partition, or be half-open after it.
  * Mirrors host/links/links.ts and the transports.
  */
-import type { Input } from '../../../lib/core/input.js'
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import type { Input } from '../../../lib/core/input.ts'
+import type { LinkId, PeerId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 
 /** A whole snapshot: the world does not cut it into chunks. */
 export type Parcel = PeerMessage | { readonly kind: 'snapshotImage'; readonly image: ReplicaImage }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { Effect } from '../../../lib/core/effect.js'
-import { World } from './world.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import { World } from './world.ts'
 
 describe('a simulated peer', () => {
   it('performs all effects of a step before it learns that it has closed a link, as the host does', () => {

@@ -4,13 +4,13 @@
  * - A link has at most one stream, which ends with the link or with its peer.
  * Mirrors host/log/log-sender.ts.
  */
-import type { Effect } from '../../../lib/core/effect.js'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
-import { isAfter, isAtMost, type Zxid } from '../../../lib/model/zxid.js'
-import type { SimulatedDisk } from './disk/simulated-disk.js'
-import type { SimulatedNetwork } from './simulated-network.js'
+import type { Effect } from '../../../lib/core/effect.ts'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.ts'
+import { isAfter, isAtMost, type Zxid } from '../../../lib/model/zxid.ts'
+import type { SimulatedDisk } from './disk/simulated-disk.ts'
+import type { SimulatedNetwork } from './simulated-network.ts'
 
 interface StreamHost {
   readonly disk: SimulatedDisk

@@ -1,4 +1,4 @@
-import type { Zxid } from '../../../lib/model/zxid.js'
+import type { Zxid } from '../../../lib/model/zxid.ts'
 
 /**
  * A number for maps and comparisons, exact in every epoch. The counters of a simulated epoch are all among the first

@@ -10,10 +10,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { root } from '../built.js'
-import { temporaryFolder } from '../temporary-folders.js'
-import { slowestFiles } from './file-times.js'
-import { laneOf, MIXED_LANES, pathInTests, testFiles, WORKERS } from './lanes.js'
+import { root } from '../built.ts'
+import { temporaryFolder } from '../temporary-folders.ts'
+import { slowestFiles } from './file-times.ts'
+import { laneOf, MIXED_LANES, pathInTests, testFiles, WORKERS } from './lanes.ts'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 /** The objects of a simulation die young. A large young generation avoids copying them. */

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs'
 import inspector from 'node:inspector'
 import * as fc from 'fast-check'
 import Mocha from 'mocha'
-import { removeTestFolders } from '../temporary-folders.js'
-import { recordTime } from './file-times.js'
-import { laneOf, laneOfTest, MIXED_LANES, pathInTests } from './lanes.js'
+import { removeTestFolders } from '../temporary-folders.ts'
+import { recordTime } from './file-times.ts'
+import { laneOf, laneOfTest, MIXED_LANES, pathInTests } from './lanes.ts'
 
 const { TEST_SEED = '1', TEST_SEED_OFFSET = '', TEST_TIMEOUT_FACTOR = '4', TEST_LANES, TEST_TIMES } = process.env
 

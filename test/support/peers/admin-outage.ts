@@ -1,14 +1,14 @@
 /** Every control of the admin page while the store is down: in a member, and as `vivarium admin` serves it. */
 import { expect } from 'chai'
-import { type Client, durable, Peer, text } from '../../../lib/index.js'
-import { serveRemote } from '../../../lib/monitoring/admin/peer-source.js'
-import { queueChanges } from '../../../lib/monitoring/admin/queue-changes.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import type { FailingStore } from '../stores/outages.js'
-import { eventually } from '../until.js'
-import { type Answer, later, listen, outcomeOf, Site, serve, TOKEN } from './admin-site.js'
-import { loggerWith } from './loggers.js'
+import { type Client, durable, Peer, text } from '../../../lib/index.ts'
+import { serveRemote } from '../../../lib/monitoring/admin/peer-source.ts'
+import { queueChanges } from '../../../lib/monitoring/admin/queue-changes.ts'
+import { Queue } from '../../../lib/recipes/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import type { FailingStore } from '../stores/outages.ts'
+import { eventually } from '../until.ts'
+import { type Answer, later, listen, outcomeOf, Site, serve, TOKEN } from './admin-site.ts'
+import { loggerWith } from './loggers.ts'
 
 const secret = 'the secret of this test'
 /** A page outside a member cannot create the ephemeral znodes of these changes while the store is down. */

@@ -2,12 +2,12 @@
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import type { Answers } from '../../../lib/monitoring/admin/page/answers.js'
-import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { eventually } from '../until.js'
-import { loggerWith } from './loggers.js'
+import { Peer, type PeerOptions } from '../../../lib/index.ts'
+import type { Answers } from '../../../lib/monitoring/admin/page/answers.ts'
+import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { eventually } from '../until.ts'
+import { loggerWith } from './loggers.ts'
 
 export const TOKEN = 'the-token-of-these-tests'
 const WAIT_MS = 20_000

@@ -1,10 +1,10 @@
 /** Backups as buffers. */
 import { Readable, Writable } from 'node:stream'
-import { secretOf } from '../../../lib/host/backup/backup-header.js'
-import { decodeBackupRecord } from '../../../lib/host/backup/backup-records.js'
-import { readBackup } from '../../../lib/host/backup/read-backup.js'
-import type { BackupOptions, Client, Peer } from '../../../lib/index.js'
-import type { Znode } from '../../../lib/storage/index.js'
+import { secretOf } from '../../../lib/host/backup/backup-header.ts'
+import { decodeBackupRecord } from '../../../lib/host/backup/backup-records.ts'
+import { readBackup } from '../../../lib/host/backup/read-backup.ts'
+import type { BackupOptions, Client, Peer } from '../../../lib/index.ts'
+import type { Znode } from '../../../lib/storage/index.ts'
 
 export const KEY = 'correct horse battery stáple'
 

@@ -1,7 +1,7 @@
 /** Watches the background work of every LevelStorage in this process, until `restore`. */
 import { basename } from 'node:path'
-import { Cleaner } from '../../../lib/storage/level/cleaner.js'
-import { Database } from '../../../lib/storage/level/leveldb/database.js'
+import { Cleaner } from '../../../lib/storage/level/cleaner.ts'
+import { Database } from '../../../lib/storage/level/leveldb/database.ts'
 
 export function watchCleaning() {
   const { request } = Cleaner.prototype

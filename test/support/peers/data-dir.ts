@@ -2,11 +2,11 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Level } from 'level'
-import type { PeerId } from '../../../lib/index.js'
-import type { Recovered } from '../../../lib/storage/index.js'
-import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.js'
-import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
-import { removeFolder, testFolder } from '../temporary-folders.js'
+import type { PeerId } from '../../../lib/index.ts'
+import type { Recovered } from '../../../lib/storage/index.ts'
+import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.ts'
+import { codeOf } from '../../../lib/testing/compliance/storage-values.ts'
+import { removeFolder, testFolder } from '../temporary-folders.ts'
 
 type Raw = Level<Buffer, Buffer>
 

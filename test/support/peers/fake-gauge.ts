@@ -1,4 +1,4 @@
-import type { MemoryGauge } from '../../../lib/platform/memory-gauge.js'
+import type { MemoryGauge } from '../../../lib/platform/memory-gauge.ts'
 
 /** A heap and a process whose use a test sets, in percent of their limits. */
 export class FakeGauge implements MemoryGauge {

@@ -1,4 +1,4 @@
-import type { Logger } from '../../../lib/index.js'
+import type { Logger } from '../../../lib/index.ts'
 
 /** A logger that drops the lines of all levels but these. */
 export function loggerWith(levels: Partial<Logger> = {}): Logger {

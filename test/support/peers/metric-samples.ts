@@ -1,7 +1,7 @@
 /** Finds samples in the result of `peer.metrics()` or of a meter. */
 
-import type { MetricName } from '../../../lib/host/metrics/catalog.js'
-import type { DistributionSample, MetricLabels, Metrics } from '../../../lib/index.js'
+import type { MetricName } from '../../../lib/host/metrics/catalog.ts'
+import type { DistributionSample, MetricLabels, Metrics } from '../../../lib/index.ts'
 
 const has = (wanted: MetricLabels) => (sample: { readonly labels: MetricLabels }) =>
   Object.entries(wanted).every(([name, text]) => sample.labels[name] === text)

@@ -1,7 +1,7 @@
 /** Nest applications for the tests. These have erasable syntax only, so they apply decorators as functions. */
 import type { LoggerService, ModuleMetadata } from '@nestjs/common'
 import { Test, type TestingModule } from '@nestjs/testing'
-import type { JobDecorator } from '../../../lib/integrations/nestjs/index.js'
+import type { JobDecorator } from '../../../lib/integrations/nestjs/index.ts'
 
 /** Keeps what Nest's logger gets, as `level [context] message`. */
 export class RecordedLog implements LoggerService {

@@ -1,7 +1,7 @@
 /** Helpers that observe calls, streams and the tree, for all suites. */
 import { once } from 'node:events'
 import type { Observable } from 'rxjs'
-import { type Client, hasCode, type ZooKeeperError } from '../../../lib/index.js'
+import { type Client, hasCode, type ZooKeeperError } from '../../../lib/index.ts'
 
 export interface Recording<V> {
   readonly values: V[]

@@ -1,14 +1,14 @@
 /** Damages the tree database of a running peer. Call `watchTrees` before the peer opens. */
 import { join } from 'node:path'
-import { CheckpointReads } from '../../../lib/host/log/checkpoint-reads.js'
-import { encodeZnode } from '../../../lib/model/codec/tree-codec.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { type Database, putSynced } from '../../../lib/storage/level/leveldb/database.js'
-import { CHECKPOINT_KEY, nodeKey } from '../../../lib/storage/level/leveldb/keys.js'
-import { Level } from '../../../lib/storage/level/leveldb/native-level.js'
-import { decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.js'
-import { encodeTreeEntry } from '../../../lib/storage/level/tree/tree-entry.js'
-import { znode } from '../../../lib/testing/compliance/storage-values.js'
+import { CheckpointReads } from '../../../lib/host/log/checkpoint-reads.ts'
+import { encodeZnode } from '../../../lib/model/codec/tree-codec.ts'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
+import { type Database, putSynced } from '../../../lib/storage/level/leveldb/database.ts'
+import { CHECKPOINT_KEY, nodeKey } from '../../../lib/storage/level/leveldb/keys.ts'
+import { Level } from '../../../lib/storage/level/leveldb/native-level.ts'
+import { decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.ts'
+import { encodeTreeEntry } from '../../../lib/storage/level/tree/tree-entry.ts'
+import { znode } from '../../../lib/testing/compliance/storage-values.ts'
 
 /** Its parent does not exist, so the client of a backup would give up before the end. */
 const PATH = '/deleted/child'

@@ -1,14 +1,14 @@
 /** Transports with a secret or TLS, and a proxy between them. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import type { Transport } from '../../../lib/index.js'
-import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import type { TcpOptions } from '../../../transports/tcp/index.js'
-import { METHODS } from '../../../transports/tcp/nonce.js'
-import { parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
-import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
-import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'
-import { until } from '../until.js'
+import type { Transport } from '../../../lib/index.ts'
+import { Recorder } from '../../../lib/testing/compliance/transport-bench.ts'
+import type { TcpOptions } from '../../../transports/tcp/index.ts'
+import { METHODS } from '../../../transports/tcp/nonce.ts'
+import { parseTcpAddress } from '../../../transports/tcp/tcp-address.ts'
+import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.ts'
+import { TcpTransport } from '../../../transports/tcp/tcp-transport.ts'
+import { until } from '../until.ts'
 
 export const [OLD, NEW, OTHER] = ['the-old-secret-3f9a', 'the-new-secret-77c1', 'another-secret-02be']
 

@@ -1,11 +1,11 @@
 /** Peers on virtual time whose processes pause, whose machines sleep, and whose clocks drift. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import type { Client } from '../../../lib/index.js'
-import { sessionIdFromBigint } from '../../../lib/model/ids.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import type { Client } from '../../../lib/index.ts'
+import { sessionIdFromBigint } from '../../../lib/model/ids.ts'
+import { VirtualTime } from '../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 
 type Options = Partial<Omit<ConstructorParameters<typeof VirtualEnsemble>[0], 'timeline'>>
 export type Member = Pick<VirtualPeer, 'id' | 'opened' | 'process'>

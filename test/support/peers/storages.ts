@@ -1,13 +1,13 @@
 /** The built-in storages, for tests that wrap one, or that reach a peer's data while it is down. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { applyTxn } from '../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../lib/core/replica.js'
-import type { PeerId, Storage } from '../../../lib/index.js'
-import { ZERO, zxidToBigint } from '../../../lib/model/zxid.js'
-import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.js'
-import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { applyTxn } from '../../../lib/core/operations/apply-txn.ts'
+import { Replica } from '../../../lib/core/replica.ts'
+import type { PeerId, Storage } from '../../../lib/index.ts'
+import { ZERO, zxidToBigint } from '../../../lib/model/zxid.ts'
+import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.ts'
+import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
 
 /** It keeps its data when its peer closes, so another peer can start from it. */
 export function memoryStorage(id = 1): Storage {
@@ -33,5 +33,5 @@ export async function checkpoint(dataDir: string, ensemble: string, id = 1): Pro
   await storage.close()
 }
 
-export { HELD } from '../../../lib/storage/level/directory/directory-lock.js'
-export { lockFile } from '../../../lib/storage/level/directory/file-lock.js'
+export { HELD } from '../../../lib/storage/level/directory/directory-lock.ts'
+export { lockFile } from '../../../lib/storage/level/directory/file-lock.ts'

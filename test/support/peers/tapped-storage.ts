@@ -1,15 +1,15 @@
 /** Passes all calls to a store and records them. The calls show how a peer was synchronised. */
-import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
-import type { Zxid } from '../../../lib/model/zxid.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.ts'
+import type { Zxid } from '../../../lib/model/zxid.ts'
 import type {
   Recovered,
   SnapshotHeader,
   SnapshotInstaller,
   SnapshotReader,
   Storage,
-} from '../../../lib/storage/storage.js'
+} from '../../../lib/storage/storage.ts'
 
 export type TappedCall = 'append' | 'truncate' | 'readHistory' | 'readSnapshot' | 'installSnapshot'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { Peer } from '../../../lib/index.js'
-import { eventually } from '../until.js'
+import type { Peer } from '../../../lib/index.ts'
+import { eventually } from '../until.ts'
 
 /** Waits until the metrics of this leader say that the store has its whole tree. */
 export async function backedUp(leader: Peer): Promise<void> {

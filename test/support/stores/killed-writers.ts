@@ -1,8 +1,8 @@
 /** Processes of the built package that write without a pause, and are all killed at once. */
 import { expect } from 'chai'
-import { builtFile, root } from '../built.js'
-import { freePorts } from '../free-ports.js'
-import { RunningProgram } from '../running-program.js'
+import { builtFile, root } from '../built.ts'
+import { freePorts } from '../free-ports.ts'
+import { RunningProgram } from '../running-program.ts'
 
 /** It imports the package in whose folder it runs, and prints each result when it has it. */
 const WRITER = `

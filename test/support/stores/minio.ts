@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
-import { freePorts } from '../free-ports.js'
-import { removeFolder, temporaryFolder } from '../temporary-folders.js'
-import { eventually } from '../until.js'
+import { freePorts } from '../free-ports.ts'
+import { removeFolder, temporaryFolder } from '../temporary-folders.ts'
+import { eventually } from '../until.ts'
 
 const { XDG_CACHE_HOME } = process.env
 /** Where `.ci/install minio` puts it. */

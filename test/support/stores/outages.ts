@@ -8,12 +8,12 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
-import { openKubernetesStore } from '../../../lib/store/kubernetes/kubernetes-store.js'
-import type { Store } from '../../../lib/store/store.js'
-import { makeAuthority } from '../certificates.js'
-import { later } from '../peers/admin-site.js'
-import { testFolder } from '../temporary-folders.js'
-import { refusal, startBucket } from './bucket.js'
+import { openKubernetesStore } from '../../../lib/store/kubernetes/kubernetes-store.ts'
+import type { Store } from '../../../lib/store/store.ts'
+import { makeAuthority } from '../certificates.ts'
+import { later } from '../peers/admin-site.ts'
+import { testFolder } from '../temporary-folders.ts'
+import { refusal, startBucket } from './bucket.ts'
 
 export interface FailingStore {
   /** A URL, unless only a pod could open that. */

@@ -1,4 +1,4 @@
-import { VirtualClock } from '../virtual-clock.js'
+import { VirtualClock } from '../virtual-clock.ts'
 
 /** Virtual time that skips to the end of each wait, for code that waits between real requests, one at a time. */
 export class SkippingClock extends VirtualClock {

@@ -3,10 +3,10 @@
  * Servers have the ids 1, 2, 3. They grant session timeouts of 1 to 60 s. apache-server.ts has the other settings.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { freePorts } from '../free-ports.js'
-import { ApacheServer, type ApacheServerOptions } from './apache-server.js'
+import { freePorts } from '../free-ports.ts'
+import { ApacheServer, type ApacheServerOptions } from './apache-server.ts'
 
-export { apacheAbsence } from './apache-server.js'
+export { apacheAbsence } from './apache-server.ts'
 
 export interface ApacheEnsembleOptions extends Pick<ApacheServerOptions, 'jvmFlags' | 'classPath'> {
   /** The default is 3. A single server runs standalone. */

@@ -1,11 +1,11 @@
 /** An arbitrary for every record of lib/zookeeper/jute/records.ts, and for requests. For unit tests and the fuzzer. */
 import type { Arbitrary } from 'fast-check'
 import * as fc from 'fast-check'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import type { Jute } from '../../../lib/zookeeper/jute/schema.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import * as arbitrary from '../arbitraries.js'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import type { Jute } from '../../../lib/zookeeper/jute/schema.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
+import * as arbitrary from '../arbitraries.ts'
 
 const { text, int32, data, zxid, sessionId, uint53 } = arbitrary
 const nullableText = fc.option(text, { freq: 8 })

@@ -1,6 +1,6 @@
-import type { Client, ConnectOptions } from '../../../lib/index.js'
-import { openConnection } from '../../../lib/zookeeper/client/open-connection.js'
-import { systemDependencies } from '../../../lib/zookeeper/client/system-dependencies.js'
+import type { Client, ConnectOptions } from '../../../lib/index.ts'
+import { openConnection } from '../../../lib/zookeeper/client/open-connection.ts'
+import { systemDependencies } from '../../../lib/zookeeper/client/system-dependencies.ts'
 
 /** Takes every connection of a client to one port, whichever port the client dials. */
 export class Tunnel {

@@ -3,16 +3,16 @@
  * It keeps everything that comes back, in order. It does not reconnect or ping by itself.
  */
 import { connect as dial, type Socket } from 'node:net'
-import type { SessionId } from '../../../lib/model/ids.js'
-import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5.js'
-import { FrameDecoder } from '../../../lib/platform/transport/frame.js'
-import { vivariumMark } from '../../../lib/zookeeper/jute/extensions.js'
-import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import type { Jute } from '../../../lib/zookeeper/jute/schema.js'
-import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import { ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5.ts'
+import { FrameDecoder } from '../../../lib/platform/transport/frame.ts'
+import { vivariumMark } from '../../../lib/zookeeper/jute/extensions.ts'
+import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import type { Jute } from '../../../lib/zookeeper/jute/schema.ts'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
 
 /** A frame after the ConnectResponse. */
 export interface WireFrame {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { BadArguments, parseArguments } from '../../../benchmarks/arguments.js'
+import { BadArguments, parseArguments } from '../../../benchmarks/arguments.ts'
 
 const known = ['writes', 'reads']
 const refusal = (...args: string[]): string => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { perSecondAround } from '../../../benchmarks/questions/around.js'
+import { perSecondAround } from '../../../benchmarks/questions/around.ts'
 
 describe('what the benchmarks make of times', () => {
   it('count by steps around an event', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Elections } from '../../../benchmarks/elections.js'
+import { Elections } from '../../../benchmarks/elections.ts'
 
 function world() {
   const lines: string[] = []

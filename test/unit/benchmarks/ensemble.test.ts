@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { leaderLast } from '../../../benchmarks/ensembles/ensemble.js'
-import { leadershipOf, type MemberStatus } from '../../../benchmarks/ensembles/vivarium.js'
+import { leaderLast } from '../../../benchmarks/ensembles/ensemble.ts'
+import { leadershipOf, type MemberStatus } from '../../../benchmarks/ensembles/vivarium.ts'
 
 describe('the addresses that a benchmark loads', () => {
   it('begin with the followers, whichever server leads', async () => {

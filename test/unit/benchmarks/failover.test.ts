@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { figuresOf } from '../../../benchmarks/questions/failover/figures.js'
-import { hold, type Losses } from '../../../benchmarks/questions/failover/holder.js'
+import { figuresOf } from '../../../benchmarks/questions/failover/figures.ts'
+import { hold, type Losses } from '../../../benchmarks/questions/failover/holder.ts'
 
 const KEPT = { givenUp: false, expired: false }
 const GIVEN_UP = { givenUp: true, expired: false }

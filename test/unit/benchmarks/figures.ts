@@ -1,5 +1,5 @@
 /** Sample figures for the tests of this folder. */
-import type { Figure } from '../../../benchmarks/question.js'
+import type { Figure } from '../../../benchmarks/question.ts'
 
 export function figure(who: Figure['who'], rounds: readonly number[], more: Partial<Figure> = {}): Figure {
   return { id: 'set', what: 'set of 100 bytes', who, unit: '/s', better: 'higher', rounds, ...more }

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { field, grpcMessage, numberField } from '../../../benchmarks/load/grpc.js'
+import { field, grpcMessage, numberField } from '../../../benchmarks/load/grpc.ts'
 
 describe('gRPC of the benchmarks', () => {
   it('writes fields and frames as etcd reads them', () => {

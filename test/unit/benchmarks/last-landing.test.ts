@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type Git, lastLanding } from '../../../benchmarks/last-landing.js'
+import { type Git, lastLanding } from '../../../benchmarks/last-landing.ts'
 
 const HOUR = 3600
 

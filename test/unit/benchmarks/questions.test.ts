@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import { questions } from '../../../benchmarks/questions/all.js'
+import { questions } from '../../../benchmarks/questions/all.ts'
 
 describe('questions of the benchmarks', () => {
   it('have a name each, and a question as their title', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { untilQuiet } from '../../../benchmarks/quiet.js'
+import { untilQuiet } from '../../../benchmarks/quiet.ts'
 
 /** How long the wait takes beside servers that use one core for `busyMs`. */
 async function waited(busyMs: number): Promise<number> {

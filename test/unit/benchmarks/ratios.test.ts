@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import type { Figure } from '../../../benchmarks/question.js'
-import { rowsOf } from '../../../benchmarks/report/comparisons.js'
-import { filledPage } from '../../../benchmarks/report/markdown.js'
-import type { Report } from '../../../benchmarks/report/page.js'
-import { peersAhead } from '../../../benchmarks/report/table.js'
-import { figure } from './figures.js'
+import type { Figure } from '../../../benchmarks/question.ts'
+import { rowsOf } from '../../../benchmarks/report/comparisons.ts'
+import { filledPage } from '../../../benchmarks/report/markdown.ts'
+import type { Report } from '../../../benchmarks/report/page.ts'
+import { peersAhead } from '../../../benchmarks/report/table.ts'
+import { figure } from './figures.ts'
 
 const ratioOf = (...figures: Figure[]) => rowsOf(figures)[0]!.ratio
 const LESS = { better: 'lower', unit: 'ms' } as const

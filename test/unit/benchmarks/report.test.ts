@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { pageOf, type Report } from '../../../benchmarks/report/page.js'
-import { cpuText, tableOf } from '../../../benchmarks/report/table.js'
-import { readable } from '../../../lib/cli/bench/report/numbers.js'
-import { figure, latency } from './figures.js'
+import { pageOf, type Report } from '../../../benchmarks/report/page.ts'
+import { cpuText, tableOf } from '../../../benchmarks/report/table.ts'
+import { readable } from '../../../lib/cli/bench/report/numbers.ts'
+import { figure, latency } from './figures.ts'
 
 const report: Report = {
   machine: '2 cores',

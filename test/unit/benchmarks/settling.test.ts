@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { VALUES, valuesOf } from '../../../benchmarks/load/values.js'
-import { settle } from '../../../benchmarks/settling.js'
+import { VALUES, valuesOf } from '../../../benchmarks/load/values.ts'
+import { settle } from '../../../benchmarks/settling.ts'
 
 /** Each sample takes a second. The functions get its number, from 0. */
 async function settled(cost: (at: number) => number, compiling: (at: number) => number = () => 0) {

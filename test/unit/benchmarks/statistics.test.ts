@@ -6,7 +6,7 @@ import {
   QUANTILES,
   quantile,
   ratioInterval,
-} from '../../../benchmarks/statistics.js'
+} from '../../../benchmarks/statistics.ts'
 
 describe('statistics of the benchmarks', () => {
   it('take the middle value, or the mean of the middle two', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Watchdog } from '../../../benchmarks/watchdog.js'
+import { Watchdog } from '../../../benchmarks/watchdog.ts'
 
 describe('the watchdog of the benchmarks', () => {
   it('gives the result of work that ends', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { adviceFor } from '../../../lib/cli/run.js'
-import { connectionOf } from '../../../lib/cli/server-flags.js'
-import { vivarium } from '../../support/command-line.js'
+import { adviceFor } from '../../../lib/cli/run.ts'
+import { connectionOf } from '../../../lib/cli/server-flags.ts'
+import { vivarium } from '../../support/command-line.ts'
 
 describe('the advice after a lost connection', () => {
   it('says how to name a server only if the default one does not answer', () => {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { withField, withoutField } from '../../../lib/cli/commands/znodes/json-edit.js'
+import { withField, withoutField } from '../../../lib/cli/commands/znodes/json-edit.ts'
 
 describe('an edit of JSON text', () => {
   it('changes one field of any object', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { warningOf } from '../../../lib/cli/commands/znodes/leased-program.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
+import { warningOf } from '../../../lib/cli/commands/znodes/leased-program.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 describe('the lease of a program', () => {
   it('warns a grace period before the lease runs out, and not while it is renewed', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { startedByNpm } from '../../../lib/cli/stop-signal.js'
+import { startedByNpm } from '../../../lib/cli/stop-signal.ts'
 
 describe('a peer that npm started', () => {
   const foreground = [

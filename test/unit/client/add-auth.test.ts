@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { settled } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, type World, world } from './world.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled } from '../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, type World, world } from './world.ts'
 
 describe('addAuth', () => {
   failOnUnhandledRejections()

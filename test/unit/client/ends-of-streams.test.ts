@@ -15,13 +15,13 @@ import {
   takeUntil,
   toArray,
 } from 'rxjs'
-import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/values/codec.js'
-import { errorResponse } from '../../../lib/model/messages/response.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { settled } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, type World, world } from './world.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { json } from '../../../lib/client/values/codec.ts'
+import { errorResponse } from '../../../lib/model/messages/response.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled } from '../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, type World, world } from './world.ts'
 
 const kinds: Readonly<Record<string, (zk: Client<string>) => Observable<unknown>>> = {
   data$: zk => zk.data$('/a'),

@@ -1,13 +1,13 @@
 /** The first value for a new subscriber when others already observe the same znode. */
 import { expect } from 'chai'
 import type { Observable } from 'rxjs'
-import { op } from '../../../lib/client/calls/transaction.js'
-import type { Client } from '../../../lib/client/client.js'
-import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.js'
-import { errorResponse } from '../../../lib/model/messages/response.js'
-import { record } from '../../support/peers/observations.js'
-import { settled } from '../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from './world.js'
+import { op } from '../../../lib/client/calls/transaction.ts'
+import type { Client } from '../../../lib/client/client.ts'
+import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.ts'
+import { errorResponse } from '../../../lib/model/messages/response.ts'
+import { record } from '../../support/peers/observations.ts'
+import { settled } from '../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from './world.ts'
 
 type State = DataState<string> | ExistsState | ChildrenState | SubtreeState<string>
 

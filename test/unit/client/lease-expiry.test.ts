@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import type { Channel } from '../../../lib/client/channel/channel.js'
-import { openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, steady } from './world.js'
+import type { Channel } from '../../../lib/client/channel/channel.ts'
+import { openClient } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, steady } from './world.ts'
 
 const LEASE_MS = 3000
 

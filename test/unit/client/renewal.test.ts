@@ -1,13 +1,13 @@
 /** A client with `onExpiry: 'renew'`: what survives an expired session, and what ends with it. */
 
 import { expect } from 'chai'
-import { openClient } from '../../../lib/client/client.js'
-import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, steady, type World, world } from './world.js'
+import { openClient } from '../../../lib/client/client.ts'
+import type { ClientRequest } from '../../../lib/model/messages/request.ts'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, steady, type World, world } from './world.ts'
 
 describe('a client that renews its session', () => {
   failOnUnhandledRejections()

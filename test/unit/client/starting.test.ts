@@ -2,17 +2,17 @@
 
 import { expect } from 'chai'
 import { z } from 'zod'
-import type { Channel } from '../../../lib/client/channel/channel.js'
-import { openClient } from '../../../lib/client/client.js'
-import { openSettings } from '../../../lib/client/settings/open-settings.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { text } from '../../../lib/client/values/codec.js'
-import { errorResponse, type ResponseAt } from '../../../lib/model/messages/response.js'
-import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { record } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, steady } from './world.js'
+import type { Channel } from '../../../lib/client/channel/channel.ts'
+import { openClient } from '../../../lib/client/client.ts'
+import { openSettings } from '../../../lib/client/settings/open-settings.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import { errorResponse, type ResponseAt } from '../../../lib/model/messages/response.ts'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.ts'
+import { record } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, steady } from './world.ts'
 
 /** Longer than any back-off. */
 const RETRY_MS = 2000

@@ -1,10 +1,10 @@
 /** The setup of the client's tests: an ensemble, a channel and a client on virtual time. */
 import { expect } from 'chai'
-import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { text } from '../../../lib/client/values/codec.js'
-import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
+import { type Client, openClient } from '../../../lib/client/client.ts'
+import type { ClientOptions } from '../../../lib/client/values/client-options.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
 
 /** A fixed value in the middle of the range, so that jitter is not random. */
 export const steady = { uint32: () => 2 ** 31 }

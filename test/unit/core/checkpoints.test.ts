@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { Checkpoints } from '../../../lib/core/checkpoints.js'
-import { Outbox } from '../../../lib/core/outbox.js'
-import { Replica } from '../../../lib/core/replica.js'
-import { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { logOf } from './zab/zab-world.js'
+import { Checkpoints } from '../../../lib/core/checkpoints.ts'
+import { Outbox } from '../../../lib/core/outbox.ts'
+import { Replica } from '../../../lib/core/replica.ts'
+import { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { logOf } from './zab/zab-world.ts'
 
 /** Two entries are applied, and the disk has neither. */
 function ahead() {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { lastingSteps } from '../../../lib/core/lasting-changes.js'
-import { DataTree } from '../../../lib/core/tree/data-tree.js'
-import type { SessionId } from '../../../lib/model/ids.js'
-import type { CreateTxn } from '../../../lib/model/messages/txn.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
-import { CONTAINER_SENTINEL } from '../../../lib/model/tree/znode.js'
+import { lastingSteps } from '../../../lib/core/lasting-changes.ts'
+import { DataTree } from '../../../lib/core/tree/data-tree.ts'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import type { CreateTxn } from '../../../lib/model/messages/txn.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
+import { CONTAINER_SENTINEL } from '../../../lib/model/tree/znode.ts'
 
 const SESSION = '0100000000000001' as SessionId
 

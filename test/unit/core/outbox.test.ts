@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { Outbox } from '../../../lib/core/outbox.js'
-import { sessionIdFromWords } from '../../../lib/model/ids.js'
-import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
-import { zxid } from '../../../lib/model/zxid.js'
+import { Outbox } from '../../../lib/core/outbox.ts'
+import { sessionIdFromWords } from '../../../lib/model/ids.ts'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
 
 describe('outbox', () => {
   it('C23: gives replaced states one effect a step, and another one after a checkpoint', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type PeerStatus, sameStatus } from '../../../lib/core/peer-status.js'
-import { lookingStatus, otherStatus } from './peer-statuses.js'
+import { type PeerStatus, sameStatus } from '../../../lib/core/peer-status.ts'
+import { lookingStatus, otherStatus } from './peer-statuses.ts'
 
 /** These fields are read on request. A change of these alone is not reported. */
 const asked: readonly string[] = [

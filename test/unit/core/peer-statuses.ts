@@ -1,7 +1,7 @@
 /** Two statuses of a core that differ in every field. */
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import type { PeerStatus } from '../../../lib/core/peer-status.ts'
+import type { LinkId, PeerId } from '../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
 
 const [one, two] = [1 as PeerId, 2 as PeerId]
 

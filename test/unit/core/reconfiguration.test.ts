@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
-import type { Request } from '../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
-import { createModeFromFlag } from '../../../lib/model/tree/create-mode.js'
-import { Bench } from './core-bench.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { votersOf } from '../../../lib/model/members/ensemble-config.ts'
+import { MEMBERS_PATH } from '../../../lib/model/members/member-list.ts'
+import type { Request } from '../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
+import { createModeFromFlag } from '../../../lib/model/tree/create-mode.ts'
+import { Bench } from './core-bench.ts'
 
 /** The voter with the largest id leads. Every peer has client 1. */
 function started(voters: number, observers = 0): Bench {

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { Replica } from '../../../lib/core/replica.js'
-import { StateMachine } from '../../../lib/core/state-machine.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import { Replica } from '../../../lib/core/replica.ts'
+import { StateMachine } from '../../../lib/core/state-machine.ts'
+import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
 
 const config: EnsembleConfig = {
   version: ZERO,

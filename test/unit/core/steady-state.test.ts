@@ -1,9 +1,9 @@
 /** The ends of the steady state that random runs rarely meet. */
 import { expect } from 'chai'
-import type { LinkId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import { zxid } from '../../../lib/model/zxid.js'
-import { Bench } from './core-bench.js'
+import type { LinkId } from '../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../lib/model/messages/messages.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { Bench } from './core-bench.ts'
 
 /** Three voters, of which 3 leads. Each has a client with its own id. */
 class Ensemble extends Bench {

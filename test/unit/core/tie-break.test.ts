@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { MemberLists } from '../../../lib/core/quorum/member-lists.js'
-import { tieBreakClaim, tieBreakList } from '../../../lib/core/tie-break.js'
-import type { EpochKeeper } from '../../../lib/core/zab/epochs.js'
-import type { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import { MemberLists } from '../../../lib/core/quorum/member-lists.ts'
+import { tieBreakClaim, tieBreakList } from '../../../lib/core/tie-break.ts'
+import type { EpochKeeper } from '../../../lib/core/zab/epochs.ts'
+import type { ZabLog } from '../../../lib/core/zab/zab-log.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Member } from '../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.ts'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
 
 const voters = (ids: string): Member[] =>
   [...ids].map(id => ({ id: Number(id) as PeerId, address: `memory://${id}`, role: 'participant' }))

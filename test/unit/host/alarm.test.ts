@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { Alarm } from '../../../lib/host/alarm.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
+import { Alarm } from '../../../lib/host/alarm.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 describe('alarm', () => {
   let clock: VirtualClock

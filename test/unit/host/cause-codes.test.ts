@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { failure } from '../../../lib/model/health-causes.js'
-import { logLine } from '../../../lib/platform/logger.js'
-import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
+import { failure } from '../../../lib/model/health-causes.ts'
+import { logLine } from '../../../lib/platform/logger.ts'
+import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.ts'
 
 describe('the code of a cause', () => {
   for (const [trouble, code] of [

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { CrashWatch } from '../../../lib/host/monitors/crash-watch.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { mergedCrashes } from '../../../lib/model/members/crashes.js'
-import { successorOf } from '../../../lib/model/members/lineage.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import type { AutopilotNotice } from '../../../lib/platform/transport/autopilot-notice.js'
-import { decodeReportFrame, type WitnessFrame } from '../../../lib/platform/transport/report-frame.js'
+import { CrashWatch } from '../../../lib/host/monitors/crash-watch.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { mergedCrashes } from '../../../lib/model/members/crashes.ts'
+import { successorOf } from '../../../lib/model/members/lineage.ts'
+import { ZERO } from '../../../lib/model/zxid.ts'
+import type { AutopilotNotice } from '../../../lib/platform/transport/autopilot-notice.ts'
+import { decodeReportFrame, type WitnessFrame } from '../../../lib/platform/transport/report-frame.ts'
 
 const id = 2 as PeerId
 const RUNS: AutopilotNotice = { kind: 'notice', stay: 'permanent' }

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import type { Input } from '../../../lib/core/input.js'
-import { Inbox } from '../../../lib/host/inbox.js'
-import type { ClientId } from '../../../lib/model/ids.js'
+import type { Input } from '../../../lib/core/input.ts'
+import { Inbox } from '../../../lib/host/inbox.ts'
+import type { ClientId } from '../../../lib/model/ids.ts'
 
 const tick: Input = { kind: 'tick' }
 const left = (client: number): Input => ({ kind: 'clientDetached', client: client as ClientId })

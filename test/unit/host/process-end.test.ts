@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type EndEvidence, type EndFacts, judgeEnd } from '../../../lib/host/process-end.js'
+import { type EndEvidence, type EndFacts, judgeEnd } from '../../../lib/host/process-end.ts'
 
 describe('the judge of ends', () => {
   const table: [string, EndFacts, EndEvidence][] = [

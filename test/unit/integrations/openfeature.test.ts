@@ -3,12 +3,12 @@ import { createRequire } from 'node:module'
 import { type EvaluationContext, OpenFeature, ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import type { MirrorSnapshot } from '../../../lib/client/mirror/mirror-snapshot.js'
-import { type Client, json, op, text } from '../../../lib/index.js'
-import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { Heard, refused } from '../../support/refusal.js'
+import type { MirrorSnapshot } from '../../../lib/client/mirror/mirror-snapshot.ts'
+import { type Client, json, op, text } from '../../../lib/index.ts'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { Heard, refused } from '../../support/refusal.ts'
 
 const flag = (more: object = {}) => ({
   state: 'ENABLED',

@@ -9,8 +9,8 @@ import {
   inLowEpoch,
   nextEpoch,
   successorEpoch,
-} from '../../../lib/model/fence.js'
-import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.js'
+} from '../../../lib/model/fence.ts'
+import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.ts'
 
 const DAY = 86_400
 const NOW = 1_800_000_000_000

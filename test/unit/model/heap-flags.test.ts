@@ -1,8 +1,8 @@
 import { totalmem } from 'node:os'
 import { expect } from 'chai'
-import { oldSpaceMiB } from '../../../lib/model/heap-flags.js'
-import { oldGenerationLimit } from '../../../lib/platform/memory-gauge.js'
-import { heapLimits } from '../../../lib/thread/node/spawn-worker.js'
+import { oldSpaceMiB } from '../../../lib/model/heap-flags.ts'
+import { oldGenerationLimit } from '../../../lib/platform/memory-gauge.ts'
+import { heapLimits } from '../../../lib/thread/node/spawn-worker.ts'
 
 const GIB = 2 ** 30
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { sessionIdFromBigint, sessionIdFromWords } from '../../../lib/model/ids.js'
+import { sessionIdFromBigint, sessionIdFromWords } from '../../../lib/model/ids.ts'
 
 describe('a session id from two words', () => {
   it('is correct, whichever ids are cached', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { RateLimit } from '../../../lib/model/rate-limit.js'
+import { RateLimit } from '../../../lib/model/rate-limit.ts'
 
 describe('RateLimit', () => {
   it('admits the first warning, then one per interval, and counts those it suppressed', () => {

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { InvariantViolation, invariant } from '../../../lib/model/invariant.js'
-import { GRACE_PERIOD_MS } from '../../../lib/model/timing.js'
+import { InvariantViolation, invariant } from '../../../lib/model/invariant.ts'
+import { GRACE_PERIOD_MS } from '../../../lib/model/timing.ts'
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 

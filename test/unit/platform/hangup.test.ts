@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { expect } from 'chai'
-import { onFatalHangup } from '../../../lib/platform/stopping/hangup.js'
+import { onFatalHangup } from '../../../lib/platform/stopping/hangup.ts'
 
 describe('SIGHUP', () => {
   let signals: EventEmitter

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { Client, Peer } from '../../../lib/index.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { fillKnownClass, knownClass } from '../../../lib/platform/known-class.js'
-import { ForeignDatabase } from '../../../lib/storage/level/leveldb/database.js'
+import { Client, Peer } from '../../../lib/index.ts'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { fillKnownClass, knownClass } from '../../../lib/platform/known-class.ts'
+import { ForeignDatabase } from '../../../lib/storage/level/leveldb/database.ts'
 
 describe('instanceof', () => {
   it('recognises an object of another copy of its class', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import pino from 'pino'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
+import { ZooKeeperError } from '../../../lib/model/errors.ts'
 import {
   consoleLogger,
   guardLogger,
@@ -8,7 +8,7 @@ import {
   type LogLevel,
   type PinoLike,
   pinoLogger,
-} from '../../../lib/platform/logger.js'
+} from '../../../lib/platform/logger.ts'
 
 describe('loggers', () => {
   it('consoleLogger refuses a level that does not exist', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { reasonIn, ZooKeeperError } from '../../../lib/model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../lib/model/errors.ts'
 import {
   checkOptions,
   defined,
@@ -7,7 +7,7 @@ import {
   optionErrors,
   wholeNumber,
   withInherited,
-} from '../../../lib/platform/option-checks.js'
+} from '../../../lib/platform/option-checks.ts'
 
 describe('option checks', () => {
   const checks = { port: wholeNumber({ min: 0, max: 9 }), mode: oneOf(['a', 'b', 3]) }

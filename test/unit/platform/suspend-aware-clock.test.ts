@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
+import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 /** A machine that can sleep. Its monotonic clock and its timers stop during sleep, as on Linux. */
 class Machine {

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
-import { EncodingError, secretTextOf, textChunks, textOf } from '../../../lib/platform/text-file.js'
-import { NOT_UTF8, withMarkAndCrLf } from '../../support/saved-text.js'
+import { EncodingError, secretTextOf, textChunks, textOf } from '../../../lib/platform/text-file.ts'
+import { NOT_UTF8, withMarkAndCrLf } from '../../support/saved-text.ts'
 
 describe('the decoder of text files', () => {
   const TEXT = 'user:Zoë 😀'

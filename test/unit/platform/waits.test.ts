@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events'
 import { expect } from 'chai'
-import { backOff, jitter, waitFor } from '../../../lib/platform/waits.js'
+import { backOff, jitter, waitFor } from '../../../lib/platform/waits.ts'
 
 /** Limits on a clock whose timers fire by hand. `held()` counts timers, waits, listeners and work not yet cleaned up. */
 function setUp() {

@@ -3,10 +3,10 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { lastValueFrom, type Observable } from 'rxjs'
-import { discoverer } from '../../../lib/fleet/join/discovery.js'
-import { type Client, json, type Logger, makeCodec, op, Peer, settings, sharedMap } from '../../../lib/index.js'
-import { logLine } from '../../../lib/platform/logger.js'
-import { aborted } from '../../../lib/platform/waits.js'
+import { discoverer } from '../../../lib/fleet/join/discovery.ts'
+import { type Client, json, type Logger, makeCodec, op, Peer, settings, sharedMap } from '../../../lib/index.ts'
+import { logLine } from '../../../lib/platform/logger.ts'
+import { aborted } from '../../../lib/platform/waits.ts'
 import {
   Counter,
   Group,
@@ -21,10 +21,10 @@ import {
   type ScheduleState,
   Semaphore,
   Topic,
-} from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { rowsUnder } from '../../docs/tables.js'
-import { refused } from '../../support/refusal.js'
+} from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { rowsUnder } from '../../docs/tables.ts'
+import { refused } from '../../support/refusal.ts'
 
 const tenant = new AsyncLocalStorage<string>()
 const asOther = <R>(act: () => R): R => tenant.run('other', act)

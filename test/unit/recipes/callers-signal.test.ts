@@ -1,11 +1,11 @@
 /** The caller's signal asks a running function to stop, and the function keeps its grant until it has ended. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
-import { type Client, json } from '../../../lib/index.js'
-import { aborted } from '../../../lib/platform/waits.js'
-import { type Lease, Lock, lead, MultiLock, Queue, type QueueItem, Semaphore } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
+import { type Client, json } from '../../../lib/index.ts'
+import { aborted } from '../../../lib/platform/waits.ts'
+import { type Lease, Lock, lead, MultiLock, Queue, type QueueItem, Semaphore } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
 
 type Run = <R>(work: (lease: Lease) => Promise<R>, options?: { signal: AbortSignal }) => Promise<R>
 

@@ -1,9 +1,9 @@
 /** Instances that use one recipe at one path all make progress. Times are virtual, with a round trip of 2 ms. */
 import { expect } from 'chai'
-import { type Client, json, text } from '../../../lib/index.js'
-import { Counter, Semaphore, Topic } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { contentOf, resultOf, upTo } from '../../support/peers/observations.js'
+import { type Client, json, text } from '../../../lib/index.ts'
+import { Counter, Semaphore, Topic } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { contentOf, resultOf, upTo } from '../../support/peers/observations.ts'
 
 describe('instances that share a recipe', () => {
   let ensemble: Ensemble

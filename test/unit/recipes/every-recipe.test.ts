@@ -1,11 +1,11 @@
 /** What holds for queues, schedules, groups, barriers and counters alike: ACLs, refusals, limits and cost. */
 import { createHash } from 'node:crypto'
 import { expect } from 'chai'
-import { Client, json, Permission, raw } from '../../../lib/index.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
+import { Client, json, Permission, raw } from '../../../lib/index.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
 
 const { Barrier, Counter, DoubleBarrier, Group, IdAllocator, Latch, Partition, PersistentNode, Queue, Schedule } =
   recipes

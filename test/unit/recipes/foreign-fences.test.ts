@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { Lock } from '../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { Heard } from '../../support/refusal.js'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { Heard } from '../../support/refusal.ts'
 
 describe('a lock that meets a contender of another library', () => {
   const hex = '0123456789abcdef'.repeat(2)

@@ -2,11 +2,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect } from 'chai'
 import type { Observable, Observer } from 'rxjs'
-import { type Client, durable, json, Peer } from '../../../lib/index.js'
-import { Bus, Lock, lead, lead$, Partition, Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { record, resultOf } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
+import { type Client, durable, json, Peer } from '../../../lib/index.ts'
+import { Bus, Lock, lead, lead$, Partition, Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { record, resultOf } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
 
 type Start = (observer: Observer<string>) => () => void
 

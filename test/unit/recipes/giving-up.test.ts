@@ -1,11 +1,11 @@
 /** Calls that are aborted during their clean-up, and clients that close during the back-off of a call. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { type Client, json } from '../../../lib/index.js'
-import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { sleep } from '../../../lib/recipes/lease/scope.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { contentOf, resultOf, watched } from '../../support/peers/observations.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { type Client, json } from '../../../lib/index.ts'
+import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.ts'
+import { sleep } from '../../../lib/recipes/lease/scope.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { contentOf, resultOf, watched } from '../../support/peers/observations.ts'
 
 describe('a call of a recipe', () => {
   let ensemble: Ensemble

@@ -7,7 +7,7 @@ import {
   type MovedKey,
   type Question,
   slotOf,
-} from '../../../lib/recipes/rate-limiter/memory/key-counts.js'
+} from '../../../lib/recipes/rate-limiter/memory/key-counts.ts'
 
 const ask = (counts: KeyCounts, question: Question, now: number) => counts.decide(slotOf(question[1]), question, now)
 

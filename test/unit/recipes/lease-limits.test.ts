@@ -1,13 +1,13 @@
 /** The limits, retries and refusals of the recipes that grant a lease from a wait queue. */
 import { expect } from 'chai'
 import { throwError } from 'rxjs'
-import type { CreateStep } from '../../../lib/client/calls/transaction.js'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { text } from '../../../lib/client/values/codec.js'
-import { type Client, ZooKeeperError } from '../../../lib/index.js'
-import { Lock, lead, ReadWriteLock, Semaphore, type WaitOptions } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { contentOf, resultOf } from '../../support/peers/observations.js'
+import type { CreateStep } from '../../../lib/client/calls/transaction.ts'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import { type Client, ZooKeeperError } from '../../../lib/index.ts'
+import { Lock, lead, ReadWriteLock, Semaphore, type WaitOptions } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { contentOf, resultOf } from '../../support/peers/observations.ts'
 
 type Use = (zk: Client, path: string, work: () => unknown, limits?: WaitOptions) => Promise<unknown>
 const uses: Record<string, Use> = {

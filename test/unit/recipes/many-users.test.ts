@@ -1,11 +1,11 @@
 /** Recipes with many subscribers or shares, and with low limits: the cost follows the work, and no call is refused. */
 import { expect } from 'chai'
-import { PendingCalls } from '../../../lib/client/session/pending-calls.js'
-import { type Client, json } from '../../../lib/index.js'
-import { Partition, Queue, Topic } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
+import { PendingCalls } from '../../../lib/client/session/pending-calls.ts'
+import { type Client, json } from '../../../lib/index.ts'
+import { Partition, Queue, Topic } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
 
 const PENDING_CALLS_MAX = 40
 

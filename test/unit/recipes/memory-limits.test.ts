@@ -1,11 +1,11 @@
 /** `durable: false` on virtual time: its calls, and what a crash, a pause and a lost quorum do to it. */
 import { expect } from 'chai'
-import { type Client, READ_ACL_UNSAFE } from '../../../lib/index.js'
-import { RateLimiter, type RateLimiterOptions } from '../../../lib/recipes/index.js'
-import { KeyCounts, type MovedKey } from '../../../lib/recipes/rate-limiter/memory/key-counts.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
+import { type Client, READ_ACL_UNSAFE } from '../../../lib/index.ts'
+import { RateLimiter, type RateLimiterOptions } from '../../../lib/recipes/index.ts'
+import { KeyCounts, type MovedKey } from '../../../lib/recipes/rate-limiter/memory/key-counts.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
 
 const KEYS = upTo(60).map(String)
 const LIMIT = 100

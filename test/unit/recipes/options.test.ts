@@ -1,8 +1,8 @@
 /** A misspelt option would have no effect, such as a wait without its limit. So every recipe refuses it. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import * as recipes from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'
+import type { Client } from '../../../lib/client/client.ts'
+import * as recipes from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.ts'
 
 const { Barrier, Counter, DoubleBarrier, Group, IdAllocator, Latch, Lock, Partition } = recipes
 const { lead, leader$, PersistentNode, Queue, ReadWriteLock, Schedule, Semaphore } = recipes

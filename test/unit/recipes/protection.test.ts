@@ -1,11 +1,11 @@
 /** The ACLs that locks, semaphores and elections give their znodes. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
-import { type AclOptions, type Lease, Lock, lead, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { resultOf } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.ts'
+import { type AclOptions, type Lease, Lock, lead, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { resultOf } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
 
 const { READ, CREATE, ADMIN, ALL } = Permission
 const USE = ALL - ADMIN

@@ -1,10 +1,10 @@
 /** What counts as a delivery, what a failure leads to, and the limits of a queue. */
 import { expect } from 'chai'
-import { type Client, json, op, text } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
-import { renumberSequences } from '../../support/sequence-numbers.js'
+import { type Client, json, op, text } from '../../../lib/index.ts'
+import { Queue } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
+import { renumberSequences } from '../../support/sequence-numbers.ts'
 
 describe('a queue', () => {
   let ensemble: Ensemble

@@ -1,10 +1,10 @@
 /** A rate limiter refuses no call below its limit while the ensemble works, and grants no token late. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/index.js'
-import { RateLimiter, type RateLimiterOptions } from '../../../lib/recipes/index.js'
-import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../support/peers/observations.js'
+import type { Client } from '../../../lib/index.ts'
+import { RateLimiter, type RateLimiterOptions } from '../../../lib/recipes/index.ts'
+import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { upTo } from '../../support/peers/observations.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -1,15 +1,15 @@
 /** What the suite of RateLimiter cannot show on every channel: clocks, exact moments, and the limits of its input. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { HeldSessions } from '../../../lib/client/session/held-sessions.js'
-import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
-import { op, type ZooKeeperError } from '../../../lib/index.js'
-import { RateLimiter } from '../../../lib/recipes/index.js'
-import { countAt, merged, type Spent } from '../../../lib/recipes/rate-limiter/token-record.js'
-import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
-import { openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
+import { HeldSessions } from '../../../lib/client/session/held-sessions.ts'
+import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.ts'
+import { op, type ZooKeeperError } from '../../../lib/index.ts'
+import { RateLimiter } from '../../../lib/recipes/index.ts'
+import { countAt, merged, type Spent } from '../../../lib/recipes/rate-limiter/token-record.ts'
+import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.ts'
+import { openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
 
 const RATE = { limit: 10, windowMs: 1000 }
 

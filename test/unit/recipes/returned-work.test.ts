@@ -20,8 +20,8 @@ import {
   tap,
   toArray,
 } from 'rxjs'
-import { type Client, durable, json, type Logger, Peer, start, ZooKeeperError } from '../../../lib/index.js'
-import { logLine } from '../../../lib/platform/logger.js'
+import { type Client, durable, json, type Logger, Peer, start, ZooKeeperError } from '../../../lib/index.ts'
+import { logLine } from '../../../lib/platform/logger.ts'
 import {
   Bus,
   type Lease,
@@ -34,11 +34,11 @@ import {
   Schedule,
   Semaphore,
   untilShutdown,
-} from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { contentOf, record, resultOf } from '../../support/peers/observations.js'
-import { refused } from '../../support/refusal.js'
-import { eventually } from '../../support/until.js'
+} from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { contentOf, record, resultOf } from '../../support/peers/observations.ts'
+import { refused } from '../../support/refusal.ts'
+import { eventually } from '../../support/until.ts'
 
 const EACH_SECOND = '* * * * * *'
 

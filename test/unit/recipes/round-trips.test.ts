@@ -1,10 +1,10 @@
 /** What one use of a recipe asks of the ensemble, from a follower and without contention. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { expect } from 'chai'
-import { type Client, json } from '../../../lib/index.js'
-import { Counter, Lock, MultiLock, Queue, Semaphore, Topic } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../support/peers/observations.js'
+import { type Client, json } from '../../../lib/index.ts'
+import { Counter, Lock, MultiLock, Queue, Semaphore, Topic } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { upTo } from '../../support/peers/observations.ts'
 
 /** The delays of the network are random, so fewer uses give a mean that may round to another number. */
 const USES = 100

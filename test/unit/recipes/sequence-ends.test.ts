@@ -1,11 +1,11 @@
 /** Contenders keep their order where the numbers of their znodes wrap or repeat. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import type { Client } from '../../../lib/index.js'
-import { type Lease, Lock, lead, leader$, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
-import { contendersIn } from '../../../lib/recipes/lease/contender-order.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { renumberSequences } from '../../support/sequence-numbers.js'
+import type { Client } from '../../../lib/index.ts'
+import { type Lease, Lock, lead, leader$, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.ts'
+import { contendersIn } from '../../../lib/recipes/lease/contender-order.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { renumberSequences } from '../../support/sequence-numbers.ts'
 
 const LAST = 2 ** 31 - 1
 const sequences: Record<string, (created: number) => number> = {

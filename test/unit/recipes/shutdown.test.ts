@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { type Client, Peer, text } from '../../../lib/index.js'
-import { aborted } from '../../../lib/platform/waits.js'
-import { type Lease, Lock, lead, Partition, Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.js'
+import { type Client, Peer, text } from '../../../lib/index.ts'
+import { aborted } from '../../../lib/platform/waits.ts'
+import { type Lease, Lock, lead, Partition, Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.ts'
 
 describe('untilShutdown', () => {
   let peer: Peer

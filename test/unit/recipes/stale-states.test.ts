@@ -1,9 +1,9 @@
 /** What recipes make of stale states, and of znodes that are not theirs. */
 import { expect } from 'chai'
 import { BehaviorSubject, combineLatest, firstValueFrom, map, type Observable } from 'rxjs'
-import { Streams } from '../../../lib/client/streams/streams.js'
-import type { Client } from '../../../lib/index.js'
-import { untilUnserved } from '../../../lib/recipes/bus/owners.js'
+import { Streams } from '../../../lib/client/streams/streams.ts'
+import type { Client } from '../../../lib/index.ts'
+import { untilUnserved } from '../../../lib/recipes/bus/owners.ts'
 import {
   Barrier,
   Bus,
@@ -17,10 +17,10 @@ import {
   Queue,
   Schedule,
   Semaphore,
-} from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { record, watched } from '../../support/peers/observations.js'
+} from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { record, watched } from '../../support/peers/observations.ts'
 
 describe('the streams in recipes', () => {
   let ensemble: Ensemble

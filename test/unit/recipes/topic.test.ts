@@ -1,12 +1,12 @@
 /** The limits of Topic and and the cost of a message. */
 import { expect } from 'chai'
 import { lastValueFrom, retry, Subject, tap, toArray } from 'rxjs'
-import { Client, json } from '../../../lib/index.js'
-import { Topic, type TopicRecord } from '../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../support/peers/observations.js'
-import { renumberSequences } from '../../support/sequence-numbers.js'
+import { Client, json } from '../../../lib/index.ts'
+import { Topic, type TopicRecord } from '../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../support/peers/observations.ts'
+import { renumberSequences } from '../../support/sequence-numbers.ts'
 
 describe('Topic', () => {
   let ensemble: Ensemble

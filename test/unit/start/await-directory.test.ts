@@ -1,7 +1,7 @@
 /** The wait of `Peer.open` for its directory in a reload by PM2. */
 import { expect } from 'chai'
-import { awaitDirectory, pm2Of } from '../../../lib/start/pm2.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
+import { awaitDirectory, pm2Of } from '../../../lib/start/pm2.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
 
 describe('the wait for a directory that the former process keeps', () => {
   const pm2 = pm2Of({ pm_id: '0', restart_time: '1' })!

@@ -1,12 +1,12 @@
 /** An instance of `start()` that may not read its settings or flags, on virtual time. */
 import { OpenFeature, ProviderStatus } from '@openfeature/server-sdk'
 import { expect } from 'chai'
-import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
-import { type Client, digestOf, json, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
-import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { refused } from '../../support/refusal.js'
-import { startIn } from './virtual-start.js'
+import { loadSettings, settings } from '../../../lib/client/settings/settings.ts'
+import { type Client, digestOf, json, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.ts'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { startIn } from './virtual-start.ts'
 
 const defaults = { dryRun: false }
 const ignore = (): void => undefined

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { historyOf } from '../../../lib/start/history-variable.js'
-import { Variables } from '../../../lib/start/variables.js'
+import { historyOf } from '../../../lib/start/history-variable.ts'
+import { Variables } from '../../../lib/start/variables.ts'
 
 describe('VIVARIUM_HISTORY_PATHS', () => {
   function read(text: string) {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { json } from '../../../lib/index.js'
-import { Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.js'
-import type { StartedClient } from '../../../lib/start/started-client.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { startIn } from './virtual-start.js'
+import { json } from '../../../lib/index.ts'
+import { Queue, Schedule, untilShutdown } from '../../../lib/recipes/index.ts'
+import type { StartedClient } from '../../../lib/start/started-client.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
+import { startIn } from './virtual-start.ts'
 
 describe('close() beside workers without a signal', () => {
   let ensemble: Ensemble

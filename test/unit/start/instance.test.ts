@@ -1,12 +1,12 @@
 /** The life of a started client, with a lone peer in memory. */
 import { once } from 'node:events'
 import { expect } from 'chai'
-import { Client, Peer, start, text } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { untilShutdown } from '../../../lib/recipes/index.js'
-import { takeInstance } from '../../../lib/start/instance.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { Heard, leavesNothing, refused } from '../../support/refusal.js'
+import { Client, Peer, start, text } from '../../../lib/index.ts'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { untilShutdown } from '../../../lib/recipes/index.ts'
+import { takeInstance } from '../../../lib/start/instance.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
+import { Heard, leavesNothing, refused } from '../../support/refusal.ts'
 
 describe('start', () => {
   leavesNothing()

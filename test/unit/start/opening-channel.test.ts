@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { Channel } from '../../../lib/client/channel/channel.js'
-import { type CorrectedClock, correctedClock } from '../../../lib/host/clients/corrected-clock.js'
-import { systemClock } from '../../../lib/platform/clock.js'
-import { OpeningChannel } from '../../../lib/start/opening-channel.js'
+import type { Channel } from '../../../lib/client/channel/channel.ts'
+import { type CorrectedClock, correctedClock } from '../../../lib/host/clients/corrected-clock.ts'
+import { systemClock } from '../../../lib/platform/clock.ts'
+import { OpeningChannel } from '../../../lib/start/opening-channel.ts'
 
 describe('the channel of a peer that is opening', () => {
   it("has a confirmed clock only once the peer's is", () => {

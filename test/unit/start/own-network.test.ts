@@ -1,14 +1,14 @@
 import { expect } from 'chai'
-import { chosenAddress, movableAddress } from '../../../lib/start/own-network.js'
-import { Variables } from '../../../lib/start/variables.js'
+import { chosenAddress, movableAddress } from '../../../lib/start/own-network.ts'
+import { Variables } from '../../../lib/start/variables.ts'
 import {
   addressIn,
   type DefaultRoute,
   defaultRoutes,
   likeliestAddress,
   temporaryLast,
-} from '../../../transports/tcp/own-networks.js'
-import { Heard } from '../../support/refusal.js'
+} from '../../../transports/tcp/own-networks.ts'
+import { Heard } from '../../support/refusal.ts'
 
 const names = new Map([
   ['tasks.shop', ['10.0.1.9']],

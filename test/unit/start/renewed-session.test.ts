@@ -1,10 +1,10 @@
 /** What a client opens while its session expires. Shared values and maps open a mirror, as settings do. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
-import { StartedFirstLoad } from '../../../lib/start/first-load.js'
-import { refused } from '../../support/refusal.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../client/world.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { loadSettings, settings } from '../../../lib/client/settings/settings.ts'
+import { StartedFirstLoad } from '../../../lib/start/first-load.ts'
+import { refused } from '../../support/refusal.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../client/world.ts'
 
 describe('opening while the session expires', () => {
   failOnUnhandledRejections()

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { memberOptions } from '../../../lib/start/peer-variables.js'
-import { Variables } from '../../../lib/start/variables.js'
-import { MemoryStore } from '../../../lib/store/memory-store.js'
+import { memberOptions } from '../../../lib/start/peer-variables.ts'
+import { Variables } from '../../../lib/start/variables.ts'
+import { MemoryStore } from '../../../lib/store/memory-store.ts'
 
 function member(env: Record<string, string>, store?: Variables['store']) {
   const variables = new Variables({ VIVARIUM_SECRET: 'sixteen bytes or more', ...env }, store)

@@ -1,9 +1,9 @@
 /** C28 in a reload of a single instance by PM2, whose data come only when the former process has stopped. */
 import { expect } from 'chai'
-import type { ClientInternals, LoadingMirror } from '../../../lib/client/session/client-internals.js'
-import { StartedFirstLoad } from '../../../lib/start/first-load.js'
-import { steadyClock } from '../../support/steady-clock.js'
-import { settled } from '../../support/virtual-clock.js'
+import type { ClientInternals, LoadingMirror } from '../../../lib/client/session/client-internals.ts'
+import { StartedFirstLoad } from '../../../lib/start/first-load.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
+import { settled } from '../../support/virtual-clock.ts'
 
 describe('the first load in a takeover', () => {
   it('waits for the data, unless the call has a timeout', async () => {

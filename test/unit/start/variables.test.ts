@@ -2,13 +2,13 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connectionFlags, connectionOf, variableOf } from '../../../lib/cli/server-flags.js'
-import { refuseIfAlone } from '../../../lib/start/alone.js'
-import { reachableHost } from '../../../lib/start/own-name.js'
-import { loneOptions, memberOptions } from '../../../lib/start/peer-variables.js'
-import { remoteOptions } from '../../../lib/start/remote-ensemble.js'
-import { Variables } from '../../../lib/start/variables.js'
-import { Heard, refused } from '../../support/refusal.js'
+import { connectionFlags, connectionOf, variableOf } from '../../../lib/cli/server-flags.ts'
+import { refuseIfAlone } from '../../../lib/start/alone.ts'
+import { reachableHost } from '../../../lib/start/own-name.ts'
+import { loneOptions, memberOptions } from '../../../lib/start/peer-variables.ts'
+import { remoteOptions } from '../../../lib/start/remote-ensemble.ts'
+import { Variables } from '../../../lib/start/variables.ts'
+import { Heard, refused } from '../../support/refusal.ts'
 
 type Env = Record<string, string>
 

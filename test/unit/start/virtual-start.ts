@@ -1,9 +1,9 @@
 /** `start()` on virtual time, with a client to which ACLs apply. */
 import { EventEmitter } from 'node:events'
-import { healthOf } from '../../../lib/model/health-causes.js'
-import { type Runtime, takeInstance } from '../../../lib/start/instance.js'
-import type { StartedClient } from '../../../lib/start/started-client.js'
-import type { Ensemble } from '../../../lib/testing/index.js'
+import { healthOf } from '../../../lib/model/health-causes.ts'
+import { type Runtime, takeInstance } from '../../../lib/start/instance.ts'
+import type { StartedClient } from '../../../lib/start/started-client.ts'
+import type { Ensemble } from '../../../lib/testing/index.ts'
 
 export function startIn(ensemble: Ensemble, wait?: boolean): Promise<StartedClient> {
   const runtime: Runtime = {

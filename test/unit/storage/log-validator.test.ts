@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import { epochsError, LogValidator } from '../../../lib/storage/log-validator.js'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.ts'
+import { epochsError, LogValidator } from '../../../lib/storage/log-validator.ts'
 
 const session = '0000000000000001' as SessionId
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decodeRecord, recordOf } from '../../../lib/model/codec/record.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import { isAtMost, ZERO, zxid } from '../../../lib/model/zxid.js'
-import { MemoryLog } from '../../../lib/storage/memory/memory-log.js'
-import { proposal } from '../../../lib/testing/compliance/storage-values.js'
+import { decodeRecord, recordOf } from '../../../lib/model/codec/record.ts'
+import type { Proposal } from '../../../lib/model/messages/txn.ts'
+import { isAtMost, ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { MemoryLog } from '../../../lib/storage/memory/memory-log.ts'
+import { proposal } from '../../../lib/testing/compliance/storage-values.ts'
 
 const steps = fc.array(
   fc.record({

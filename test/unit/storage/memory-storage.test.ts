@@ -1,7 +1,7 @@
-import type { PeerId } from '../../../lib/model/ids.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { storageChecks } from '../../../lib/testing/compliance/index.js'
-import { runChecks } from '../../support/run-checks.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
+import { storageChecks } from '../../../lib/testing/compliance/index.ts'
+import { runChecks } from '../../support/run-checks.ts'
 
 runChecks(
   'MemoryStorage as a storage',

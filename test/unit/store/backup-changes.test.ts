@@ -1,12 +1,12 @@
 import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
-import { zxid } from '../../../lib/model/zxid.js'
-import { compress, concatenated } from '../../../lib/store/backup-parts.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { type BackupChoice, StoredBackups } from '../../../lib/store/stored-backups.js'
-import { refused } from '../../support/refusal.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.js'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { compress, concatenated } from '../../../lib/store/backup-parts.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { type BackupChoice, StoredBackups } from '../../../lib/store/stored-backups.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
+import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { zxid } from '../../../lib/model/zxid.js'
-import { decodeIndex, encodeIndex, type Index, indexFits } from '../../../lib/store/backup-index.js'
-import { noise } from './stores.js'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { decodeIndex, encodeIndex, type Index, indexFits } from '../../../lib/store/backup-index.ts'
+import { noise } from './stores.ts'
 
 const KIB = 1024
 

@@ -1,7 +1,7 @@
 import { deflateSync, inflateSync } from 'node:zlib'
 import { expect } from 'chai'
-import { compress, concatenated, deflated, fromParts } from '../../../lib/store/backup-parts.js'
-import { noise } from './stores.js'
+import { compress, concatenated, deflated, fromParts } from '../../../lib/store/backup-parts.ts'
+import { noise } from './stores.ts'
 
 const KIB = 1024
 

@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib'
 import { expect } from 'chai'
-import type { DamagedObjectError } from '../../../lib/store/encrypted-store.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { refused } from '../../support/refusal.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.js'
+import type { DamagedObjectError } from '../../../lib/store/encrypted-store.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { refused } from '../../support/refusal.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.ts'
 
 const DATA = Buffer.from('the voters are 1 and 2')
 /** The first and the last byte of each field. */

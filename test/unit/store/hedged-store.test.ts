@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { HedgedStore } from '../../../lib/store/hedged-store.js'
-import { MemoryStore } from '../../../lib/store/index.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { encrypted, intercepted, signal } from './stores.js'
+import { HedgedStore } from '../../../lib/store/hedged-store.ts'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { encrypted, intercepted, signal } from './stores.ts'
 
 /** Writes "mine". The first request gets no answer, and the store has `stored` when the second one arrives. */
 async function repeatedWrite(stored: string) {

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream'
 import { expect } from 'chai'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { compress, concatenated } from '../../../lib/store/backup-parts.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { StoredBackups } from '../../../lib/store/stored-backups.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { encrypted, OLD, signal } from './stores.js'
+import { ZERO, zxid } from '../../../lib/model/zxid.ts'
+import { compress, concatenated } from '../../../lib/store/backup-parts.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { StoredBackups } from '../../../lib/store/stored-backups.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { encrypted, OLD, signal } from './stores.ts'
 
 const [FIRST, NEXT] = ['first', '0x100000005-000000000000<first']
 

@@ -1,5 +1,5 @@
-import { MemoryStore } from '../../../lib/store/index.js'
-import { storeChecks } from '../../../lib/testing/compliance/index.js'
-import { runChecks } from '../../support/run-checks.js'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import { storeChecks } from '../../../lib/testing/compliance/index.ts'
+import { runChecks } from '../../support/run-checks.ts'
 
 runChecks('MemoryStore', storeChecks({ create: () => new MemoryStore(), endProcess: store => store.close!() }))

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
-import { ownContainer, PodProcesses } from '../../../lib/store/kubernetes/pod-processes.js'
-import { statesFrom } from '../../support/stores/container-statuses.js'
-import { signal } from './stores.js'
+import type { ApiServer } from '../../../lib/store/kubernetes/api-server.ts'
+import { ownContainer, PodProcesses } from '../../../lib/store/kubernetes/pod-processes.ts'
+import { statesFrom } from '../../support/stores/container-statuses.ts'
+import { signal } from './stores.ts'
 
 const MOUNTS = `2210 2201 259:1 /var/lib/kubelet/pods/5d1c/etc-hosts /etc/hosts rw,noatime - xfs /dev/nvme0n1p1 rw
 2211 2203 259:1 /var/lib/kubelet/pods/5d1c/containers/web-app/8c0f1a2b /dev/termination-log rw - xfs /dev/nvme0n1p1 rw

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
-import { type OwnContainer, PodProcesses } from '../../../lib/store/kubernetes/pod-processes.js'
-import type { ProcessState } from '../../../lib/store/store.js'
-import { BACK_OFF, CREATING, LOST, statesFrom } from '../../support/stores/container-statuses.js'
-import { SkippingClock } from '../../support/stores/skipping-clock.js'
-import { signal } from './stores.js'
+import type { ApiServer } from '../../../lib/store/kubernetes/api-server.ts'
+import { type OwnContainer, PodProcesses } from '../../../lib/store/kubernetes/pod-processes.ts'
+import type { ProcessState } from '../../../lib/store/store.ts'
+import { BACK_OFF, CREATING, LOST, statesFrom } from '../../support/stores/container-statuses.ts'
+import { SkippingClock } from '../../support/stores/skipping-clock.ts'
+import { signal } from './stores.ts'
 
 type Status = readonly [state?: object | undefined, lastState?: object | undefined, phase?: string]
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
-import { MemoryStore } from '../../../lib/store/index.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { intercepted, signal } from './stores.js'
+import { checkConditionalWrites } from '../../../lib/store/conditional-writes.ts'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { intercepted, signal } from './stores.ts'
 
 describe('the check of a store whose object "check" is broken', () => {
   it('passes on a spare object at the fourth attempt', async () => {

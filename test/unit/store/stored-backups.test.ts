@@ -1,13 +1,13 @@
 import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/model/errors.js'
-import { zxid } from '../../../lib/model/zxid.js'
-import { MemoryStore, type Store } from '../../../lib/store/index.js'
-import { StoredBackups } from '../../../lib/store/stored-backups.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { refused } from '../../support/refusal.js'
-import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.js'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { StoredBackups } from '../../../lib/store/stored-backups.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { refused } from '../../support/refusal.ts'
+import { settled, VirtualClock } from '../../support/virtual-clock.ts'
+import { change, encrypted, intercepted, NEW, noise, OLD, signal } from './stores.ts'
 
 const MAX_BYTES = 1000
 

@@ -1,9 +1,9 @@
 /** Stores in memory for the tests of encryption and backups. */
 import { createHash } from 'node:crypto'
-import { storeKeysOf } from '../../../lib/platform/auth/store-keys.js'
-import { EncryptedStore } from '../../../lib/store/encrypted-store.js'
-import type { Store } from '../../../lib/store/store.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
+import { storeKeysOf } from '../../../lib/platform/auth/store-keys.ts'
+import { EncryptedStore } from '../../../lib/store/encrypted-store.ts'
+import type { Store } from '../../../lib/store/store.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 export const OLD = 'the old secret of the fleet'
 export const NEW = 'the new secret of the fleet'

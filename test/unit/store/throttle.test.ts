@@ -1,13 +1,13 @@
 import { Readable } from 'node:stream'
 import { expect } from 'chai'
-import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
-import { MemoryStore } from '../../../lib/store/memory-store.js'
-import { StoredBackups } from '../../../lib/store/stored-backups.js'
-import { HttpError, Throttle } from '../../../lib/store/throttle.js'
-import { refused, rejectionOf } from '../../support/refusal.js'
-import { SkippingClock } from '../../support/stores/skipping-clock.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
-import { encrypted, intercepted, noise, OLD, signal } from './stores.js'
+import { checkConditionalWrites } from '../../../lib/store/conditional-writes.ts'
+import { MemoryStore } from '../../../lib/store/memory-store.ts'
+import { StoredBackups } from '../../../lib/store/stored-backups.ts'
+import { HttpError, Throttle } from '../../../lib/store/throttle.ts'
+import { refused, rejectionOf } from '../../support/refusal.ts'
+import { SkippingClock } from '../../support/stores/skipping-clock.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
+import { encrypted, intercepted, noise, OLD, signal } from './stores.ts'
 
 /** A server that refuses every request. */
 function busy(headers: HttpError['headers'], clock: VirtualClock = new SkippingClock()) {

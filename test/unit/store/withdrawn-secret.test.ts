@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { MemoryStore } from '../../../lib/store/index.js'
-import { encrypted, intercepted, NEW, OLD, signal } from './stores.js'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import { encrypted, intercepted, NEW, OLD, signal } from './stores.ts'
 
 const DATA = Buffer.from('data')
 

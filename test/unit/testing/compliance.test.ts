@@ -1,11 +1,11 @@
 /** The checks of `vivarium/testing/compliance` catch mutants. */
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Connection, ConnectionHandlers, Transport } from '../../../lib/platform/transport/transport.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import type { Recovered } from '../../../lib/storage/storage.js'
-import { type Check, storageChecks, transportChecks } from '../../../lib/testing/compliance/index.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import type { PeerId } from '../../../lib/model/ids.ts'
+import type { Connection, ConnectionHandlers, Transport } from '../../../lib/platform/transport/transport.ts'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
+import type { Recovered } from '../../../lib/storage/storage.ts'
+import { type Check, storageChecks, transportChecks } from '../../../lib/testing/compliance/index.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
 
 /** Runs the only check whose name contains `words`. */
 async function outcomeOf(checks: readonly Check[], words: string): Promise<string> {

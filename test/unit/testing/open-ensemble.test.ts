@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
-import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
-import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'
-import { nextUncaught } from '../../support/next-uncaught.js'
+import type { Client } from '../../../lib/client/client.ts'
+import { text } from '../../../lib/client/values/codec.ts'
+import { type ErrorCode, hasCode } from '../../../lib/model/errors.ts'
+import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.ts'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.ts'
+import { nextUncaught } from '../../support/next-uncaught.ts'
 
 describe('openEnsemble', () => {
   const opened: Ensemble[] = []

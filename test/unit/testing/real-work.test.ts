@@ -1,6 +1,6 @@
 /** Timeouts in a test whose work does not run on the ensemble's clock. */
 import { expect } from 'chai'
-import { openEnsemble } from '../../../lib/testing/index.js'
+import { openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('work that the clock of an ensemble does not wait for', () => {
   for (const clock of ['virtual', 'real'] as const)

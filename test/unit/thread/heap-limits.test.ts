@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { heapLimits } from '../../../lib/thread/node/spawn-worker.js'
+import { heapLimits } from '../../../lib/thread/node/spawn-worker.ts'
 
 const GIB = 2 ** 30
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { MemoryStore } from '../../../lib/store/memory-store.js'
-import { type ProcessLocks, withLocks } from '../../../lib/store/process-locks.js'
-import { relayedLock, serveLock } from '../../../lib/thread/relayed-lock.js'
-import { Heard } from '../../support/refusal.js'
-import { TwoThreads } from './two-threads.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { MemoryStore } from '../../../lib/store/memory-store.ts'
+import { type ProcessLocks, withLocks } from '../../../lib/store/process-locks.ts'
+import { relayedLock, serveLock } from '../../../lib/thread/relayed-lock.ts'
+import { Heard } from '../../support/refusal.ts'
+import { TwoThreads } from './two-threads.ts'
 
 const signal = new AbortController().signal
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { type LogFields, type Logger, ZooKeeperError } from '../../../lib/index.js'
-import { receiveOutput, relayedLogger } from '../../../lib/thread/relayed-output.js'
-import { TwoThreads } from './two-threads.js'
+import { type LogFields, type Logger, ZooKeeperError } from '../../../lib/index.ts'
+import { receiveOutput, relayedLogger } from '../../../lib/thread/relayed-output.ts'
+import { TwoThreads } from './two-threads.ts'
 
 describe('the log of a peer in another thread', () => {
   let two: TwoThreads

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { systemClock } from '../../../lib/platform/clock.js'
-import { applicationClock, shareCorrection } from '../../../lib/thread/shared-correction.js'
+import { systemClock } from '../../../lib/platform/clock.ts'
+import { applicationClock, shareCorrection } from '../../../lib/thread/shared-correction.ts'
 
 const HOUR = 3_600_000
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { type ChangeRecord, type Client, makeCodec } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
-import { TwoThreads } from './two-threads.js'
+import { type ChangeRecord, type Client, makeCodec } from '../../../lib/index.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { TwoThreads } from './two-threads.ts'
 
 const failure = (call: Promise<unknown>) => call.catch(error => error)
 const numbers = Array.from({ length: 200 }, (_, index) => String(index))

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { Replica } from '../../../lib/core/replica.js'
-import type { SteppedCore } from '../../../lib/host/stepped-core.js'
-import { type Client, OPEN_ACL_UNSAFE, op, type ReplicaView, ZooKeeperError } from '../../../lib/index.js'
-import { zxid } from '../../../lib/model/zxid.js'
-import { type Ask, answersOf } from '../../../lib/thread/synchronous-reads.js'
-import { countChanges, slotOf } from '../../../lib/thread/view/change-counters.js'
-import { threadView } from '../../../lib/thread/view/thread-view.js'
-import { TwoThreads } from './two-threads.js'
+import { Replica } from '../../../lib/core/replica.ts'
+import type { SteppedCore } from '../../../lib/host/stepped-core.ts'
+import { type Client, OPEN_ACL_UNSAFE, op, type ReplicaView, ZooKeeperError } from '../../../lib/index.ts'
+import { zxid } from '../../../lib/model/zxid.ts'
+import { type Ask, answersOf } from '../../../lib/thread/synchronous-reads.ts'
+import { countChanges, slotOf } from '../../../lib/thread/view/change-counters.ts'
+import { threadView } from '../../../lib/thread/view/thread-view.ts'
+import { TwoThreads } from './two-threads.ts'
 
 describe('the view of a peer in another thread', () => {
   let two: TwoThreads

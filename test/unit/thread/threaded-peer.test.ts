@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { storageFailed } from '../../../lib/host/log/storage-failure.js'
-import { OpenedPeer } from '../../../lib/host/peer.js'
-import { type StatusReport, ZooKeeperError } from '../../../lib/index.js'
-import { blockingCause } from '../../../lib/model/health-causes.js'
-import { servePeer } from '../../../lib/thread/peer-server.js'
-import { ThreadedPeer } from '../../../lib/thread/threaded-peer.js'
-import { TwoThreads } from './two-threads.js'
+import { storageFailed } from '../../../lib/host/log/storage-failure.ts'
+import { OpenedPeer } from '../../../lib/host/peer.ts'
+import { type StatusReport, ZooKeeperError } from '../../../lib/index.ts'
+import { blockingCause } from '../../../lib/model/health-causes.ts'
+import { servePeer } from '../../../lib/thread/peer-server.ts'
+import { ThreadedPeer } from '../../../lib/thread/threaded-peer.ts'
+import { TwoThreads } from './two-threads.ts'
 
 describe('a peer whose thread answers no blocking call', () => {
   let two: TwoThreads

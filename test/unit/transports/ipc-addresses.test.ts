@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { formatIpcAddress, parseIpcAddress } from '../../../transports/ipc/ipc-transport.js'
+import { formatIpcAddress, parseIpcAddress } from '../../../transports/ipc/ipc-transport.ts'
 
 describe('ipc transport', () => {
   it('reads and writes addresses of pipes', () => {

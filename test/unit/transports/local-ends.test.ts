@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect } from 'chai'
-import { LocalEnds } from '../../../transports/tcp/local-ends.js'
+import { LocalEnds } from '../../../transports/tcp/local-ends.ts'
 
 function socketAt(localAddress: string): Socket {
   const socket = Object.assign(new EventEmitter(), { localAddress, destroyed: false })

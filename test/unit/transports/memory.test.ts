@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/model/errors.js'
-import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { runChecks } from '../../support/run-checks.js'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { transportChecks } from '../../../lib/testing/compliance/index.ts'
+import { Recorder } from '../../../lib/testing/compliance/transport-bench.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { runChecks } from '../../support/run-checks.ts'
 
 const shared = memoryNetwork()
 let count = 0

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/model/errors.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
-import { canonicalName, namesOf } from '../../../transports/tcp/tls-verdict.js'
+import { hasCode } from '../../../lib/model/errors.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-address.ts'
+import { canonicalName, namesOf } from '../../../transports/tcp/tls-verdict.ts'
 
 describe('tcp options', () => {
   const errorFor = (options: unknown): string => {

@@ -4,8 +4,8 @@
  * - A row is never added only to make a test pass.
  * - A version that has the change is allowed no difference.
  */
-import type { Heard } from './side.js'
-import { hasChange } from './version.js'
+import type { Heard } from './side.ts'
+import { hasChange } from './version.ts'
 
 export interface AllowedDifference {
   /** A ticket, or the behaviour that changed. */

@@ -4,12 +4,12 @@
  * marked, because they always differ between two servers.
  */
 
-import type { SessionId } from '../../../lib/model/ids.js'
-import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import type { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import type { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import { ZERO, type Zxid } from '../../../lib/model/zxid.ts'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import type { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import type { JuteWriter } from '../../../lib/zookeeper/jute/writer.ts'
 
 export type AclEntry = readonly [perms: number, scheme: string | null, id: string | null]
 export type Acl = readonly AclEntry[]

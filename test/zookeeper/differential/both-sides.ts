@@ -2,12 +2,12 @@
  * Starts four servers of Apache ZooKeeper and four peers of vivarium: standalone, leader, follower and observer.
  * Both sides are brought into the same state, so that their answers can be compared.
  */
-import { Peer } from '../../../lib/index.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { WireClient, word } from '../../support/zookeeper/wire-client.js'
-import { absence, Reference, SILENCE_MS, TICK_MS } from './reference.js'
+import { Peer } from '../../../lib/index.ts'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { WireClient, word } from '../../support/zookeeper/wire-client.ts'
+import { absence, Reference, SILENCE_MS, TICK_MS } from './reference.ts'
 
 export const MODES = ['standalone', 'leader', 'follower', 'observer'] as const
 export type Mode = (typeof MODES)[number]

@@ -1,8 +1,8 @@
 /** Plays one sequence on both sides, step by step, and reports the first difference. Shrinks a sequence that fails. */
-import { allowedFor } from './allowed.js'
-import { Correspondence, difference } from './compare.js'
-import { type Step, sequenceOf } from './sequence.js'
-import { Side } from './side.js'
+import { allowedFor } from './allowed.ts'
+import { Correspondence, difference } from './compare.ts'
+import { type Step, sequenceOf } from './sequence.ts'
+import { Side } from './side.ts'
 
 export interface Servers {
   /** The version of the reference. */

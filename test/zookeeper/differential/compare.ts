@@ -5,12 +5,12 @@
  * - Times must be plausible.
  * - Everything else is equal, or allowed by a row of allowed.ts.
  */
-import type { SessionId } from '../../../lib/model/ids.js'
-import { type Zxid, zxidToBigint } from '../../../lib/model/zxid.js'
-import type { AllowedDifference } from './allowed.js'
-import type { Value } from './asked.js'
-import type { Step } from './sequence.js'
-import type { Heard } from './side.js'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import { type Zxid, zxidToBigint } from '../../../lib/model/zxid.ts'
+import type { AllowedDifference } from './allowed.ts'
+import type { Value } from './asked.ts'
+import type { Step } from './sequence.ts'
+import type { Heard } from './side.ts'
 
 const NO_ZXID = 0xffff_ffff_ffff_ffffn
 const NO_OWNER = '0000000000000000'

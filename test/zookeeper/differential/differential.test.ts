@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { allowedFor } from './allowed.js'
-import { checkSeed, described, type Servers } from './check-seed.js'
-import { Correspondence, difference } from './compare.js'
-import { Ours } from './ours.js'
-import { absence, Reference } from './reference.js'
-import { sequenceOf } from './sequence.js'
-import type { Heard } from './side.js'
+import { allowedFor } from './allowed.ts'
+import { checkSeed, described, type Servers } from './check-seed.ts'
+import { Correspondence, difference } from './compare.ts'
+import { Ours } from './ours.ts'
+import { absence, Reference } from './reference.ts'
+import { sequenceOf } from './sequence.ts'
+import type { Heard } from './side.ts'
 
 describe("ZooKeeper's own judgement", function () {
   this.timeout(120_000)

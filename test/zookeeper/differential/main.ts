@@ -6,9 +6,9 @@
  * ZooKeeper is the installed package, or the version whose jars are in DIRECTORY.
  */
 import { parseArgs } from 'node:util'
-import { checkSeed, described, type Servers, shrink } from './check-seed.js'
-import { Ours } from './ours.js'
-import { absence, Reference } from './reference.js'
+import { checkSeed, described, type Servers, shrink } from './check-seed.ts'
+import { Ours } from './ours.ts'
+import { absence, Reference } from './reference.ts'
 
 const { values } = parseArgs({
   options: {

@@ -1,10 +1,10 @@
 /** The system under test: three peers in one process, each with a client port and the reference's timing and limits. */
 
-import { Peer } from '../../../lib/index.js'
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { TICK_MS } from './reference.js'
-import { SUPER } from './sequence.js'
+import { Peer } from '../../../lib/index.ts'
+import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import { memory, memoryNetwork } from '../../../transports/memory/index.ts'
+import { TICK_MS } from './reference.ts'
+import { SUPER } from './sequence.ts'
 
 export class Ours {
   readonly peers: readonly Peer[]

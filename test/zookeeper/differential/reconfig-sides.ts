@@ -5,12 +5,12 @@
  */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.js'
-import { digestOf, Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { ApacheServer } from '../../support/zookeeper/apache-server.js'
-import { SUPER } from './sequence.js'
+import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.ts'
+import { digestOf, Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { ApacheServer } from '../../support/zookeeper/apache-server.ts'
+import { SUPER } from './sequence.ts'
 
 const NAMES = [1, 2, 3, 4].flatMap(id => ['p', 'e', 'c'].map(role => `<${role}${id}>`))
 const SETTINGS = ['tickTime=500', 'initLimit=60', 'syncLimit=40', 'maxSessionTimeout=60000', 'reconfigEnabled=true']

@@ -1,14 +1,14 @@
 /** The same reconfig requests to Apache ZooKeeper and to vivarium: codes, texts, Stats and events must agree. */
 import { expect } from 'chai'
-import { connect, type ZooKeeperError, zookeeperCodes } from '../../../lib/index.js'
-import { formatZxid, sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { NO_ZXID, OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { WireClient } from '../../support/zookeeper/wire-client.js'
-import { line, ReconfigSide } from './reconfig-sides.js'
-import { absence } from './reference.js'
-import { SUPER } from './sequence.js'
+import { connect, type ZooKeeperError, zookeeperCodes } from '../../../lib/index.ts'
+import { formatZxid, sameZxid, ZERO } from '../../../lib/model/zxid.ts'
+import { NO_ZXID, OpCode } from '../../../lib/zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import { WireClient } from '../../support/zookeeper/wire-client.ts'
+import { line, ReconfigSide } from './reconfig-sides.ts'
+import { absence } from './reference.ts'
+import { SUPER } from './sequence.ts'
 
 interface Step {
   readonly join?: string

@@ -6,12 +6,12 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import { freePorts } from '../../support/free-ports.js'
-import { ApacheServer } from '../../support/zookeeper/apache-server.js'
-import { SUPER } from './sequence.js'
+import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { ApacheServer } from '../../support/zookeeper/apache-server.ts'
+import { SUPER } from './sequence.ts'
 
-export { apacheAbsence as absence } from '../../support/zookeeper/apache-server.js'
+export { apacheAbsence as absence } from '../../support/zookeeper/apache-server.ts'
 
 export const TICK_MS = 1000
 /** How long a silent connection may last. On a busy machine, ZooKeeper's 10 s would end on one side first. */

@@ -4,11 +4,11 @@
  * - A reference before 3.9 is not sent requests that would make the rest incomparable: see `#old`.
  */
 
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { Xid } from '../../../lib/zookeeper/jute/op-codes.js'
-import type { Acl, AclEntry, Asked, CreateAsked, ReadStepAsked, StepAsked, WatchLists } from './asked.js'
-import { OPEN, Values } from './values.js'
-import { hasChange } from './version.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { Xid } from '../../../lib/zookeeper/jute/op-codes.ts'
+import type { Acl, AclEntry, Asked, CreateAsked, ReadStepAsked, StepAsked, WatchLists } from './asked.ts'
+import { OPEN, Values } from './values.ts'
+import { hasChange } from './version.ts'
 
 export const SESSIONS = 3
 

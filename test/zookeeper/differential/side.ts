@@ -4,14 +4,14 @@
  * - After each step every session sends a sync, so all effects of the step are received before the next one begins.
  */
 
-import type { SessionId } from '../../../lib/model/ids.js'
-import { isAfter, ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { WireClient, type WireFrame } from '../../support/zookeeper/wire-client.js'
-import { type Asked, opCodeOf, readBody, type Value, writeBody } from './asked.js'
-import { SESSIONS, type Step } from './sequence.js'
+import type { SessionId } from '../../../lib/model/ids.ts'
+import { isAfter, ZERO, type Zxid, zxid } from '../../../lib/model/zxid.ts'
+import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.ts'
+import * as records from '../../../lib/zookeeper/jute/records.ts'
+import { WireClient, type WireFrame } from '../../support/zookeeper/wire-client.ts'
+import { type Asked, opCodeOf, readBody, type Value, writeBody } from './asked.ts'
+import { SESSIONS, type Step } from './sequence.ts'
 
 /** Something that a session received. */
 export type Heard =

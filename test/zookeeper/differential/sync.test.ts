@@ -2,9 +2,9 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { vivarium } from '../../support/command-line.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { absence, Reference } from './reference.js'
+import { vivarium } from '../../support/command-line.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { absence, Reference } from './reference.ts'
 
 describe('vivarium sync with Apache ZooKeeper', function () {
   this.timeout(60_000)

@@ -1,7 +1,7 @@
 /** The values in the requests of a sequence. There are few names, so that requests conflict, and some are invalid. */
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Acl, AclEntry } from './asked.js'
+import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import type { Acl, AclEntry } from './asked.ts'
 
 export const OPEN: Acl = [[31, 'world', 'anyone']]
 const ALICE: AclEntry = [31, 'digest', digestOf('alice:secret')]

@@ -6,10 +6,10 @@
  * Both are JSON: `ObserverSlot` of fleet.ts and `Turns` of turns.ts. It prints `ready` when its session is open.
  * Run by services.ts.
  */
-import { Peer } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { FLEET_OPTIONS, type ObserverSlot } from './fleet.js'
-import { type Turns, takeTurns } from './turns.js'
+import { Peer } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { FLEET_OPTIONS, type ObserverSlot } from './fleet.ts'
+import { type Turns, takeTurns } from './turns.ts'
 
 const { id, port, members } = JSON.parse(process.argv[2]!) as ObserverSlot
 const turns = JSON.parse(process.argv[3]!) as Turns

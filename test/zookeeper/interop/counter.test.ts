@@ -1,9 +1,9 @@
 /** A counter that a service in Python (kazoo) and one in Node.js (vivarium) count together. */
 import { expect } from 'chai'
-import { Counter } from '../../../lib/recipes/index.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { Fleet } from './fleet.js'
-import { absence, PYTHON } from './services.js'
+import { Counter } from '../../../lib/recipes/index.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { Fleet } from './fleet.ts'
+import { absence, PYTHON } from './services.ts'
 
 const SERVICE = `
 import sys

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { EPOCHS_END, epochAt, fenceOf, HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
-import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.js'
-import { textOf } from '../../docs/page-list.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { SHORT_LIVED_JVM } from './java.js'
-import { PYTHON } from './services.js'
+import { EPOCHS_END, epochAt, fenceOf, HIGH_EPOCH_MIN } from '../../../lib/model/fence.ts'
+import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.ts'
+import { textOf } from '../../docs/page-list.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { SHORT_LIVED_JVM } from './java.ts'
+import { PYTHON } from './services.ts'
 
 describe('K1: the fence that the manual computes from a czxid', function () {
   this.timeout(60_000)

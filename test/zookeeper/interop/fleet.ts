@@ -2,10 +2,10 @@
  * The ensemble that all services share: three voters in this process, each with a client port for Python and Java, and
  * slots for Node.js services. Such a service joins as an observer, so killing it does not affect the quorum.
  */
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import { tcp } from '../../../transports/tcp/index.js'
-import { freePorts } from '../../support/free-ports.js'
-import { steadyClock } from '../../support/steady-clock.js'
+import { Peer, type PeerOptions } from '../../../lib/index.ts'
+import { tcp } from '../../../transports/tcp/index.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import { steadyClock } from '../../support/steady-clock.ts'
 
 /** The member id and member list for a peer in another process. */
 export interface ObserverSlot {

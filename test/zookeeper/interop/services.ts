@@ -4,12 +4,12 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { bundled } from '../../support/children.js'
-import { RunningProgram } from '../../support/running-program.js'
-import { temporaryFolder } from '../../support/temporary-folders.js'
-import type { ObserverSlot } from './fleet.js'
-import { SHORT_LIVED_JVM, ZOOKEEPER_JARS } from './java.js'
-import type { Turns } from './turns.js'
+import { bundled } from '../../support/children.ts'
+import { RunningProgram } from '../../support/running-program.ts'
+import { temporaryFolder } from '../../support/temporary-folders.ts'
+import type { ObserverSlot } from './fleet.ts'
+import { SHORT_LIVED_JVM, ZOOKEEPER_JARS } from './java.ts'
+import type { Turns } from './turns.ts'
 
 const CURATOR = '/usr/share/java/curator-recipes.jar'
 /** Its manifest names the other jars of Curator, but no logger. */

@@ -3,9 +3,9 @@
  * holds it (ledger.ts). This file is the service in Node.js. contender.py and Contender.java do the same.
  */
 import { setTimeout } from 'node:timers/promises'
-import { type Client, text } from '../../../lib/index.js'
-import { type Lease, Lock, lead, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
-import { note } from './ledger.js'
+import { type Client, text } from '../../../lib/index.ts'
+import { type Lease, Lock, lead, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.ts'
+import { note } from './ledger.ts'
 
 export interface Turns {
   /**

@@ -2,9 +2,9 @@
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connect, sharedMap } from '../../../lib/index.js'
-import { testFolder } from '../../support/temporary-folders.js'
-import { exits, type OpenPeer, openPeer } from './trees.js'
+import { connect, sharedMap } from '../../../lib/index.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
+import { exits, type OpenPeer, openPeer } from './trees.ts'
 
 const HOUR = 3_600_000
 const RECORD = { '/codes': HOUR }

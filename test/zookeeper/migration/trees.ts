@@ -1,7 +1,7 @@
 /** Shared by the migration tests: peers with a client port, and a tree as plain reads of a client show it. */
 import { expect } from 'chai'
-import { type Client, connect, Peer, type PeerOptions } from '../../../lib/index.js'
-import { type Ended, type Surroundings, vivarium } from '../../support/command-line.js'
+import { type Client, connect, Peer, type PeerOptions } from '../../../lib/index.ts'
+import { type Ended, type Surroundings, vivarium } from '../../support/command-line.ts'
 
 export const OWNER = 'digest:owner:secret'
 /** Long enough for a busy machine. */

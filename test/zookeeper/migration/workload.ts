@@ -1,7 +1,7 @@
 /** Writes that make Apache ZooKeeper log every type of txn, and change znodes while it writes its snapshots. */
-import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, ZooKeeperError } from '../../../lib/index.js'
-import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { connectAsOwner } from './trees.js'
+import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, ZooKeeperError } from '../../../lib/index.ts'
+import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { connectAsOwner } from './trees.ts'
 
 export const DAY_MS = 86_400_000
 const times = <T>(count: number, make: (index: number) => T) => Array.from({ length: count }, (_, index) => make(index))

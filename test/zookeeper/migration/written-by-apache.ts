@@ -4,13 +4,13 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually } from '../../../benchmarks/ensembles/ensemble.js'
-import { snapshotZxid } from '../../../lib/cli/migration/zookeeper/data-files.js'
-import { readSnapshot } from '../../../lib/cli/migration/zookeeper/snapshot-reader.js'
-import { isAfter } from '../../../lib/model/zxid.js'
-import { ApacheEnsemble } from '../../support/zookeeper/apache-ensemble.js'
-import { connectAsOwner, exits, OWNER, type Tree, treeOf } from './trees.js'
-import { churn, furnish } from './workload.js'
+import { eventually } from '../../../benchmarks/ensembles/ensemble.ts'
+import { snapshotZxid } from '../../../lib/cli/migration/zookeeper/data-files.ts'
+import { readSnapshot } from '../../../lib/cli/migration/zookeeper/snapshot-reader.ts'
+import { isAfter } from '../../../lib/model/zxid.ts'
+import { ApacheEnsemble } from '../../support/zookeeper/apache-ensemble.ts'
+import { connectAsOwner, exits, OWNER, type Tree, treeOf } from './trees.ts'
+import { churn, furnish } from './workload.ts'
 
 const END_MARK = 'the last txn'
 /** No container is reaped during a test. */

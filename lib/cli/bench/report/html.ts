@@ -1,5 +1,5 @@
 /** The frame and the style of a report that is one page, light and dark. It needs no other file, and no script. */
-import { asText, COLOURS } from './plots.js'
+import { asText, COLOURS } from './plots.ts'
 
 export const PLOT_STYLE = `
 :root { color-scheme: light dark; --ink: #1d2330; --soft: #5d6675; --paper: #fff; --line: #d9dde4 }

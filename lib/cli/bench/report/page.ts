@@ -1,10 +1,10 @@
 /** The page of `--out`: the table, and for each load its curve, its percentiles and its latency over time. */
-import type { Result } from '../measure.js'
-import type { Plan } from '../plan.js'
-import { documentOf, paragraph, section, table } from './html.js'
-import { readable } from './numbers.js'
-import { type Axis, lines, percentiles, type Series } from './plots.js'
-import { cellsOf, labelOf, notesOf } from './text.js'
+import type { Result } from '../measure.ts'
+import type { Plan } from '../plan.ts'
+import { documentOf, paragraph, section, table } from './html.ts'
+import { readable } from './numbers.ts'
+import { type Axis, lines, percentiles, type Series } from './plots.ts'
+import { cellsOf, labelOf, notesOf } from './text.ts'
 
 type Timed = Pick<Result, 'p50Ms' | 'p99Ms' | 'maxMs' | 'perSecond'>
 

@@ -1,6 +1,6 @@
 /** Plots of lines, as SVG text. Their colours come from html.ts, so one plot suits light and dark. */
-import { QUANTILES } from '../latencies.js'
-import { readable } from './numbers.js'
+import { QUANTILES } from '../latencies.ts'
+import { readable } from './numbers.ts'
 
 export interface Series {
   readonly name: string

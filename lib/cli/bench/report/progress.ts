@@ -1,5 +1,5 @@
 /** One line on the terminal that says what is being measured. */
-import type { OutStream } from '../../output.js'
+import type { OutStream } from '../../output.ts'
 
 /** On a terminal the line is redrawn. Elsewhere each text is a line of its own. */
 export function progressLine(stream: OutStream & { readonly columns?: number }): {

@@ -1,9 +1,9 @@
 /** The words and the table of a report, which the terminal and the page share. */
 import { availableParallelism, cpus } from 'node:os'
-import { RELEASE } from '../../../model/release.js'
-import type { Result } from '../measure.js'
-import type { Plan, Settings } from '../plan.js'
-import { inColumns, readable } from './numbers.js'
+import { RELEASE } from '../../../model/release.ts'
+import type { Result } from '../measure.ts'
+import type { Plan, Settings } from '../plan.ts'
+import { inColumns, readable } from './numbers.ts'
 
 /** What is measured, and where. */
 export function introOf({ points, loads, hasThreads, hasStore, isFleet }: Plan): string[] {

@@ -1,6 +1,6 @@
 /** `vivarium admin`. */
-import { command } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
+import { command } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
 
 export const admin = command({
   name: 'admin',
@@ -21,7 +21,7 @@ The page has the rights of --auth, --sasl or --tls-cert. With --read-only it als
   examples: ['vivarium admin --server zk1,zk2,zk3', 'vivarium admin --read-only --token-file /run/secrets/admin'],
   hints: { PORT_IN_USE: '--port chooses another port, and --port 0 a free one' },
   async run({ flags, env, connection, out, signal }) {
-    const { serveAdmin } = await import('./admin-server.js')
+    const { serveAdmin } = await import('./admin-server.ts')
     const { port = 2180, host = '127.0.0.1', insecure = false } = flags
     const [hosts, tokenFile] = [flags['allow-host'] ?? [], flags['token-file']]
     await serveAdmin({ connection, port, host, insecure, hosts, tokenFile, env, signal }, url =>

@@ -1,7 +1,7 @@
 /** `vivarium backup`, `verify` and `restore`. */
-import { command } from '../../command.js'
-import { AFTER_DAMAGE, backupFlags, KEY_SOURCES, keyFlag, restoreFlags } from '../../migration/import-flags.js'
-import { jsonFlag } from '../../server-flags.js'
+import { command } from '../../command.ts'
+import { AFTER_DAMAGE, backupFlags, KEY_SOURCES, keyFlag, restoreFlags } from '../../migration/import-flags.ts'
+import { jsonFlag } from '../../server-flags.ts'
 
 const operands = [{ name: 'FILE', kind: 'file' }] as const
 const exitCodes = { 65: 'the file is truncated, damaged or not a backup', 77: 'the key is wrong or missing' }
@@ -27,7 +27,7 @@ ${KEY_SOURCES}`,
       '--store URL needs only the secret of the peers',
     STORE_DAMAGED: AFTER_DAMAGE,
   },
-  run: async call => (await import('../../migration/backup.js')).backup(call),
+  run: async call => (await import('../../migration/backup.ts')).backup(call),
 })
 
 export const verify = command({
@@ -39,7 +39,7 @@ export const verify = command({
   examples: ['vivarium verify shop.backup --key-file backup.key'],
   exitCodes,
   hints: { BACKUP_KEY_WRONG: KEY_SOURCES },
-  run: async call => (await import('../../migration/backup.js')).verify(call),
+  run: async call => (await import('../../migration/backup.ts')).verify(call),
 })
 
 export const restore = command({
@@ -55,5 +55,5 @@ ${KEY_SOURCES}`,
   examples: ['vivarium restore shop.backup --key-file backup.key --data-dir ./data/1 --ensemble shop-2'],
   exitCodes,
   hints: { BACKUP_KEY_WRONG: KEY_SOURCES },
-  run: async call => (await import('../../migration/restore.js')).restore(call),
+  run: async call => (await import('../../migration/restore.ts')).restore(call),
 })

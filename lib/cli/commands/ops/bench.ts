@@ -1,6 +1,6 @@
 /** `vivarium bench`. Its parts are in cli/bench/. */
-import { benchFlags } from '../../bench/flags.js'
-import { command } from '../../command.js'
+import { benchFlags } from '../../bench/flags.ts'
+import { command } from '../../command.ts'
 
 export const bench = command({
   name: 'bench',
@@ -24,5 +24,5 @@ Only --server selects a running fleet; no variable does. The run ends if no call
     'vivarium bench lock --server zk1:2181,zk2:2181,zk3:2181 --p99 50ms',
   ],
   exitCodes: { 1: 'a load does not start, throws or hangs, or it misses --p99' },
-  run: async call => (await import('../../bench/run-bench.js')).runBench(call),
+  run: async call => (await import('../../bench/run-bench.ts')).runBench(call),
 })

@@ -1,7 +1,7 @@
 /** `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer. */
-import { hasCode } from '../../../model/errors.js'
-import { command } from '../../command.js'
-import { exitCodeOfSignal, TRY_AGAIN, USAGE } from '../../exit-codes.js'
+import { hasCode } from '../../../model/errors.ts'
+import { command } from '../../command.ts'
+import { exitCodeOfSignal, TRY_AGAIN, USAGE } from '../../exit-codes.ts'
 
 const operands = [{ name: 'DIRECTORY', kind: 'file' }] as const
 const usage = { [USAGE]: 'wrong arguments, or no data directory' }
@@ -18,7 +18,7 @@ export const inspect = command({
     hasCode(error, 'BAD_ARGUMENTS') ? USAGE : REFUSALS.some(code => hasCode(error, code)) ? 1 : TRY_AGAIN,
   async run({ operands: [directory], flags: { log = false }, out }) {
     exitOnSignals()
-    const { inspect } = await import('../../offline/inspect.js')
+    const { inspect } = await import('../../offline/inspect.ts')
     for await (const line of inspect(directory!, { log })) out.line(line)
   },
 })
@@ -39,7 +39,7 @@ export const fsck = command({
   exitCodeOf: error => (hasCode(error, 'BAD_ARGUMENTS') ? USAGE : TRY_AGAIN),
   async run({ operands: [directory], out }) {
     exitOnSignals()
-    const { fsck } = await import('../../offline/fsck.js')
+    const { fsck } = await import('../../offline/fsck.ts')
     const { verdict, lines } = await fsck(directory!)
     for (const line of lines) out.line(line)
     return { sound: 0, mendable: 1, damaged: 2 }[verdict]
@@ -60,7 +60,7 @@ export const recover = command({
   exitCodeOf: () => 1,
   async run({ operands: [directory], flags, out }) {
     exitOnSignals()
-    const { recover } = await import('../../offline/recover.js')
+    const { recover } = await import('../../offline/recover.ts')
     const options = { acceptLossAfter: flags['accept-loss-after']!, ensemble: flags.ensemble!, yes: flags.yes === true }
     for await (const line of recover(directory!, options)) out.line(line)
   },

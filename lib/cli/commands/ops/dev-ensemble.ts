@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { combineLatest, fromEvent, takeUntil } from 'rxjs'
-import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
-import { Peer } from '../../../peer.js'
-import { hostAndPort } from '../../../zookeeper/server/listening.js'
-import { refuse } from '../../command.js'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
+import { Peer } from '../../../peer.ts'
+import { hostAndPort } from '../../../zookeeper/server/listening.ts'
+import { refuse } from '../../command.ts'
 
 interface DevOptions {
   readonly size: number

@@ -1,6 +1,6 @@
 /** `vivarium dev`. */
-import { command, refuse } from '../../command.js'
-import { jsonFlag, variableOf } from '../../server-flags.js'
+import { command, refuse } from '../../command.ts'
+import { jsonFlag, variableOf } from '../../server-flags.ts'
 
 const PORT_MAX = 65_535
 
@@ -20,7 +20,7 @@ export const dev = command({
   async run({ operands: [count = '3'], flags: { port = 2181, host = '127.0.0.1', 'data-dir': dataDir }, out, signal }) {
     const size = Number(count)
     if (port + size - 1 > PORT_MAX) refuse(`${size} ports from ${port} on go past ${PORT_MAX}`)
-    const { runEnsemble } = await import('./dev-ensemble.js')
+    const { runEnsemble } = await import('./dev-ensemble.ts')
     await runEnsemble({ size, port, host, dataDir, signal }, peers => {
       const server = peers.map(({ server }) => server).join(',')
       out.result({ server, peers }, [

@@ -1,7 +1,7 @@
 /** `vivarium export`. */
-import { command, OPTIONAL_PATH } from '../../command.js'
-import { forceFlag, refuseOtherFile } from '../../output-file.js'
-import { serverFlags } from '../../server-flags.js'
+import { command, OPTIONAL_PATH } from '../../command.ts'
+import { forceFlag, refuseOtherFile } from '../../output-file.ts'
+import { serverFlags } from '../../server-flags.ts'
 
 export const exportTree = command({
   name: 'export',
@@ -15,9 +15,9 @@ export const exportTree = command({
   async run(call) {
     const { out, signal } = call
     const [path = call.workingPath ?? '/', file = '-'] = call.operands
-    const { copyFromEnsemble } = await import('../../migration/ensemble-reader.js')
-    const { beginsAsExport, exportLines } = await import('../../migration/export-file.js')
-    const { blocksOf, printLines, saveFile } = await import('../../migration/export-output.js')
+    const { copyFromEnsemble } = await import('../../migration/ensemble-reader.ts')
+    const { beginsAsExport, exportLines } = await import('../../migration/export-file.ts')
+    const { blocksOf, printLines, saveFile } = await import('../../migration/export-output.ts')
     if (file !== '-' && !call.flags.force) await refuseOtherFile(file, 'an export', beginsAsExport)
     const copy = await copyFromEnsemble(await call.connect(), path, { acls: !call.flags['no-acl'], signal })
     out.notes(copy.notes)

@@ -1,6 +1,6 @@
 /** `vivarium import`. */
-import { validatePath } from '../../../model/tree/path.js'
-import { command, refuse } from '../../command.js'
+import { validatePath } from '../../../model/tree/path.ts'
+import { command, refuse } from '../../command.ts'
 import {
   directoryFlags,
   ensembleFlags,
@@ -8,8 +8,8 @@ import {
   importFlags,
   KEY_SOURCES,
   refuseFlags,
-} from '../../migration/import-flags.js'
-import { connectionFlags } from '../../server-flags.js'
+} from '../../migration/import-flags.ts'
+import { connectionFlags } from '../../server-flags.ts'
 
 export const importTree = command({
   name: 'import',
@@ -38,8 +38,8 @@ export const importTree = command({
   },
   async run(call) {
     checkFlags(call)
-    const { withSource } = await import('../../migration/import-source.js')
-    const { intoDirectory, intoEnsemble } = await import('../../migration/import-targets.js')
+    const { withSource } = await import('../../migration/import-source.ts')
+    const { intoDirectory, intoEnsemble } = await import('../../migration/import-targets.ts')
     const dataDir = call.flags['data-dir']
     return withSource(call, source =>
       dataDir === undefined ? intoEnsemble(call, source) : intoDirectory(call, source, dataDir),

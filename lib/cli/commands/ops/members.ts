@@ -1,9 +1,9 @@
 /** `vivarium members` and `reconfig`: show and change the members of an ensemble. */
-import { formatId } from '../../../model/ids.js'
-import type { MemberEntries, MemberList } from '../../../model/members/member-entries.js'
-import { command, refuse } from '../../command.js'
-import { aligned, type Output } from '../../output.js'
-import { serverFlags } from '../../server-flags.js'
+import { formatId } from '../../../model/ids.ts'
+import type { MemberEntries, MemberList } from '../../../model/members/member-entries.ts'
+import { command, refuse } from '../../command.ts'
+import { aligned, type Output } from '../../output.ts'
+import { serverFlags } from '../../server-flags.ts'
 
 const NUMBERS = ['weight', 'group', 'electionPort']
 

@@ -7,13 +7,13 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PeerOptions } from '../../../host/options/peer-options.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { systemClock } from '../../../platform/clock.js'
-import type { Transport } from '../../../platform/transport/transport.js'
-import { pause, within } from '../../../platform/waits.js'
-import { hasDataFiles } from '../../migration/zookeeper/data-files.js'
-import { MEMORY, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
+import type { PeerOptions } from '../../../host/options/peer-options.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { systemClock } from '../../../platform/clock.ts'
+import type { Transport } from '../../../platform/transport/transport.ts'
+import { pause, within } from '../../../platform/waits.ts'
+import { hasDataFiles } from '../../migration/zookeeper/data-files.ts'
+import { MEMORY, type ZooCfg } from '../../zoo-cfg/zoo-cfg.ts'
 
 /** Members that start together find the one with the import within this time. */
 const OTHERS_MS = 10_000

@@ -1,14 +1,14 @@
 /** The implementation of `vivarium queue`. It reads and changes a queue as the admin page does. */
 import { createInterface } from 'node:readline'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { QueueView } from '../../../monitoring/admin/page/answers.js'
-import { existingQueue } from '../../../monitoring/admin/queue-changes.js'
-import { readFound } from '../../../monitoring/admin/views/recipe-search.js'
-import { queueView } from '../../../monitoring/admin/views/recipe-views.js'
-import { type Call, refuse } from '../../command.js'
-import { isTerminal } from '../../input.js'
-import { aligned } from '../../output.js'
-import { readsBelow } from '../znodes/reads-below.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { QueueView } from '../../../monitoring/admin/page/answers.ts'
+import { existingQueue } from '../../../monitoring/admin/queue-changes.ts'
+import { readFound } from '../../../monitoring/admin/views/recipe-search.ts'
+import { queueView } from '../../../monitoring/admin/views/recipe-views.ts'
+import { type Call, refuse } from '../../command.ts'
+import { isTerminal } from '../../input.ts'
+import { aligned } from '../../output.ts'
+import { readsBelow } from '../znodes/reads-below.ts'
 
 type QueueCall = Omit<Call, 'flags'>
 

@@ -1,8 +1,8 @@
 /** `vivarium queue`: lists queues, and operates one. queue-operations.ts has the implementation. */
-import { type Command, command, OPTIONAL_PATH, PATH, subcommand } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
+import { type Command, command, OPTIONAL_PATH, PATH, subcommand } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
 
-const operations = () => import('./queue-operations.js')
+const operations = () => import('./queue-operations.ts')
 const hints = { NO_NODE: 'vivarium queue lists the queues' }
 const NO_QUEUE = { 2: 'there is no queue at PATH' }
 const NOT_CONFIRMED = { 1: 'not confirmed, so nothing was deleted' }

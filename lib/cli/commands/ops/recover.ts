@@ -1,10 +1,10 @@
 /** `vivarium recover --peer`, for a running ensemble. data-directory.ts has the form for a stopped peer. */
-import type { JoinResponse, SendRequest } from '../../../host/contracts/join-messages.js'
-import { isRecoveryId } from '../../../model/members/lineage.js'
-import { formatServer } from '../../../zookeeper/client/connect-string.js'
-import { type Call, command, refuse } from '../../command.js'
-import { UNAVAILABLE } from '../../exit-codes.js'
-import { connectionFlags, connectionOf, FlagsAndVariables, storeIn } from '../../server-flags.js'
+import type { JoinResponse, SendRequest } from '../../../host/contracts/join-messages.ts'
+import { isRecoveryId } from '../../../model/members/lineage.ts'
+import { formatServer } from '../../../zookeeper/client/connect-string.ts'
+import { type Call, command, refuse } from '../../command.ts'
+import { UNAVAILABLE } from '../../exit-codes.ts'
+import { connectionFlags, connectionOf, FlagsAndVariables, storeIn } from '../../server-flags.ts'
 
 export const recoverRunning = command({
   name: 'recover',
@@ -32,9 +32,9 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
     const peers = peer === undefined ? await recordedPeers({ flags, env, signal }) : [peer]
     const transport = await transportFor(peers[0]!, variables)
     try {
-      const { systemClock } = await import('../../../platform/clock.js')
-      const { requester } = await import('../../../fleet/join/exchange.js')
-      const { requestRecovery } = await import('../../../fleet/join/recovery/requests.js')
+      const { systemClock } = await import('../../../platform/clock.ts')
+      const { requester } = await import('../../../fleet/join/exchange.ts')
+      const { requestRecovery } = await import('../../../fleet/join/recovery/requests.ts')
       // A joining peer remembers the sender's address, so the command gives one that exists.
       const senderAt = (address: string) =>
         requester({ ensemble, clock: systemClock(), transport }, () => ({ incarnation: '0'.repeat(32), address }))
@@ -56,13 +56,13 @@ type SecretCall = Call<Pick<typeof connectionFlags, 'secret-file'>>
 
 async function recordedPeers({ flags, env, signal }: Pick<SecretCall, 'flags' | 'env' | 'signal'>): Promise<string[]> {
   const server = storeIn(env) ?? refuse('recover needs a DIRECTORY, --peer ADDRESS or VIVARIUM_STORE')
-  const { withMembers } = await import('../../fleet-connection.js')
+  const { withMembers } = await import('../../fleet-connection.ts')
   return withMembers(connectionOf({ ...flags, server }, env), signal, async members => members.map(formatServer))
 }
 
 /** It only dials. */
 async function transportFor(address: string, variables: FlagsAndVariables) {
-  const { tcp } = await import('../../../../transports/tcp/index.js')
+  const { tcp } = await import('../../../../transports/tcp/index.ts')
   const secretFile = variables.text('VIVARIUM_SECRET_FILE')
   const secret = secretFile === undefined ? variables.secrets('VIVARIUM_SECRET').map(line => line.trim()) : []
   const transport = tcp({

@@ -1,7 +1,7 @@
 /** `vivarium serve`. */
-import { Variables } from '../../../start/variables.js'
-import { command } from '../../command.js'
-import { listenForStop } from '../../stop-signal.js'
+import { Variables } from '../../../start/variables.ts'
+import { command } from '../../command.ts'
+import { listenForStop } from '../../stop-signal.ts'
 
 export const serve = command({
   name: 'serve',
@@ -17,7 +17,7 @@ export const serve = command({
     // Standard output is the peer's log. A failed write to it must not stop the peer.
     const say = (line: string): void => console.log(line)
     const { signal } = listenForStop(say, 'peer')
-    const { serve } = await import('./run-server.js')
+    const { serve } = await import('./run-server.ts')
     await serve(file!, { say, recover, signal })
   },
 })

@@ -1,18 +1,18 @@
 /** Runs `vivarium settings set` and `unset`. No message has a value, because any value may be a secret. */
 
-import { type CheckedChange, whyUnanswered } from '../../../client/calls/change-check.js'
-import { isAwaited } from '../../../client/calls/confirmation.js'
-import { listWithKeys, serverPathOf } from '../../../client/calls/consumer-list.js'
-import type { Client } from '../../../client/client.js'
-import { except } from '../../../client/session/reply-error.js'
-import { DEPTH_MAX } from '../../../client/settings/merged-sources.js'
-import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '../../../client/settings/readings.js'
-import type { ConsumerState, KeyType } from '../../../model/messages/consumers.js'
-import { nearest } from '../../../platform/nearest.js'
-import { type Call, refuse } from '../../command.js'
-import { askInstances, type keyFlags, passes, printVerdict } from '../znodes/check-flag.js'
-import { awaitInstances } from './settings.js'
-import { SettingsDraft } from './settings-draft.js'
+import { type CheckedChange, whyUnanswered } from '../../../client/calls/change-check.ts'
+import { isAwaited } from '../../../client/calls/confirmation.ts'
+import { listWithKeys, serverPathOf } from '../../../client/calls/consumer-list.ts'
+import type { Client } from '../../../client/client.ts'
+import { except } from '../../../client/session/reply-error.ts'
+import { DEPTH_MAX } from '../../../client/settings/merged-sources.ts'
+import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '../../../client/settings/readings.ts'
+import type { ConsumerState, KeyType } from '../../../model/messages/consumers.ts'
+import { nearest } from '../../../platform/nearest.ts'
+import { type Call, refuse } from '../../command.ts'
+import { askInstances, type keyFlags, passes, printVerdict } from '../znodes/check-flag.ts'
+import { awaitInstances } from './settings.ts'
+import { SettingsDraft } from './settings-draft.ts'
 
 type KeyCall = Call<typeof keyFlags>
 

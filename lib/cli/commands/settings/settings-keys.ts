@@ -1,7 +1,7 @@
 /** `vivarium settings get`, `set` and `unset`. */
-import { command, PATH, subcommand } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
-import { keyFlags } from '../znodes/check-flag.js'
+import { command, PATH, subcommand } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { keyFlags } from '../znodes/check-flag.ts'
 
 const shared = {
   name: 'settings',
@@ -23,7 +23,7 @@ export const settingsGet = command({
   flags: serverFlags,
   examples: ['vivarium settings get /config', 'vivarium settings get /config tls.port'],
   exitCodes: { 1: 'no instance has such settings, or the list is incomplete' },
-  run: async call => (await import('./settings-values.js')).getValues(call),
+  run: async call => (await import('./settings-values.ts')).getValues(call),
 })
 
 export const settingsSet = command({
@@ -33,7 +33,7 @@ export const settingsSet = command({
 The command asks the instances that follow PATH, writes, and waits until they have applied the change.`,
   operands: [subcommand('set'), PATH, { name: 'KEY=VALUE', repeats: true }],
   examples: ['vivarium settings set /config pool=20 tls.port=8443', 'vivarium settings set /config beta=on --dry-run'],
-  run: async call => (await import('./settings-change.js')).setKeys(call),
+  run: async call => (await import('./settings-change.ts')).setKeys(call),
 })
 
 export const settingsUnset = command({
@@ -41,5 +41,5 @@ export const settingsUnset = command({
   summary: 'puts keys back to their defaults, if the running instances accept that',
   operands: [subcommand('unset'), PATH, { name: 'KEY', repeats: true }],
   examples: ['vivarium settings unset /config pool tls.port'],
-  run: async call => (await import('./settings-change.js')).unsetKeys(call),
+  run: async call => (await import('./settings-change.ts')).unsetKeys(call),
 })

@@ -1,11 +1,11 @@
 /** Runs `vivarium settings get`. Each instance tells its values itself, so they include defaults and variables. */
 import { randomUUID } from 'node:crypto'
-import { askConsumers } from '../../../client/calls/consumer-list.js'
-import { type Instance, type SettingKey, VALUES_QUESTION } from '../../../model/messages/consumers.js'
-import { systemClock } from '../../../platform/clock.js'
-import { pause } from '../../../platform/waits.js'
-import type { Call } from '../../command.js'
-import { aligned } from '../../output.js'
+import { askConsumers } from '../../../client/calls/consumer-list.ts'
+import { type Instance, type SettingKey, VALUES_QUESTION } from '../../../model/messages/consumers.ts'
+import { systemClock } from '../../../platform/clock.ts'
+import { pause } from '../../../platform/waits.ts'
+import type { Call } from '../../command.ts'
+import { aligned } from '../../output.ts'
 
 const WAIT_MS = 5000
 const REPEAT_MS = 50

@@ -1,11 +1,11 @@
 /** `vivarium settings`, and the flag `--wait` of the commands that change settings. */
-import { type Change, confirmChange, warningsOfEnded } from '../../../client/calls/confirmation.js'
-import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.js'
-import type { Client } from '../../../client/client.js'
-import type { ConsumerRow } from '../../../model/messages/consumers.js'
-import { type Call, command, OPTIONAL_PATH, refuse } from '../../command.js'
-import { aligned, type Output } from '../../output.js'
-import { serverFlags } from '../../server-flags.js'
+import { type Change, confirmChange, warningsOfEnded } from '../../../client/calls/confirmation.ts'
+import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.ts'
+import type { Client } from '../../../client/client.ts'
+import type { ConsumerRow } from '../../../model/messages/consumers.ts'
+import { type Call, command, OPTIONAL_PATH, refuse } from '../../command.ts'
+import { aligned, type Output } from '../../output.ts'
+import { serverFlags } from '../../server-flags.ts'
 
 export const WAIT_MS = 15_000
 const HEADINGS = ['PATH', 'SERVICE', 'INSTANCE', 'RELEASE', 'VERSION', 'STATE', 'NOTES']

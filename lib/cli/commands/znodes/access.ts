@@ -1,10 +1,10 @@
 /** The commands for access control: acl and whoami. */
 
-import { command, PATH } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
-import { formatAclEntry, parseAcl, permissionsOf } from './acl-text.js'
-import { reader, readFlags } from './read.js'
-import { versionFlag } from './write.js'
+import { command, PATH } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { formatAclEntry, parseAcl, permissionsOf } from './acl-text.ts'
+import { reader, readFlags } from './read.ts'
+import { versionFlag } from './write.ts'
 
 export const getAcl = command({
   name: 'acl',

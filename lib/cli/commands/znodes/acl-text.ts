@@ -1,6 +1,6 @@
 /** Parses and formats ACLs in zkCli's syntax: `world:anyone:r,digest:alice:HASH:cdrwa`. */
-import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.js'
-import { refuse } from '../../command.js'
+import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.ts'
+import { refuse } from '../../command.ts'
 
 const { CREATE, DELETE, READ, WRITE, ADMIN } = Permission
 const letters = Object.entries({ c: CREATE, d: DELETE, r: READ, w: WRITE, a: ADMIN })

@@ -1,11 +1,11 @@
 /** The flags `--check` and `--force`: the instances check a change before a command writes it. */
-import type { CheckedChange, ProposedZnode } from '../../../client/calls/change-check.js'
-import type { Client } from '../../../client/client.js'
-import type { Stat } from '../../../client/values/stat.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { Verdict } from '../../../model/messages/consumers.js'
-import type { Call } from '../../command.js'
-import { WAIT_MS } from '../settings/settings.js'
+import type { CheckedChange, ProposedZnode } from '../../../client/calls/change-check.ts'
+import type { Client } from '../../../client/client.ts'
+import type { Stat } from '../../../client/values/stat.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { Verdict } from '../../../model/messages/consumers.ts'
+import type { Call } from '../../command.ts'
+import { WAIT_MS } from '../settings/settings.ts'
 
 const CHECK_MS = 5000
 
@@ -36,12 +36,12 @@ export async function askInstances(
   path: string,
   znodes: readonly ProposedZnode[],
 ): Promise<CheckedChange> {
-  const { checkChange } = await import('../../../client/calls/change-check.js')
+  const { checkChange } = await import('../../../client/calls/change-check.ts')
   const ask = (at: Client) => checkChange(at, path, znodes, { timeoutMs: flags['wait-timeout'] ?? CHECK_MS, signal })
   const first = await ask(zk)
   if (!first.cannotAsk) return first
   // During a rollout another member may be able to ask. Without its answer, --force would write a refused value.
-  const { sessionAtEachServer } = await import('../../each-server.js')
+  const { sessionAtEachServer } = await import('../../each-server.ts')
   for await (const other of sessionAtEachServer(await connection(), signal)) {
     const checked = await ask(other)
     if (!checked.cannotAsk) return checked

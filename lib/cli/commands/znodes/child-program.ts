@@ -1,7 +1,7 @@
 /** Spawns a user's program without a shell, and reports its exit code as a shell would. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
-import type { Call } from '../../command.js'
-import { exitCodeOfSignal } from '../../exit-codes.js'
+import type { Call } from '../../command.ts'
+import { exitCodeOfSignal } from '../../exit-codes.ts'
 
 export const programExitCodes = { 126: 'COMMAND cannot be run', 127: 'COMMAND was not found' }
 

@@ -1,22 +1,22 @@
 /** `vivarium history` and `vivarium undo`: the changes of a subtree as differences, and the way back from one. */
 
-import { changedFields, settingIn } from '../../../client/calls/confirmation.js'
+import { changedFields, settingIn } from '../../../client/calls/confirmation.ts'
 import {
   type PastData,
   UNDO,
   type UndoOptions,
   type ZnodeChange,
   type ZnodeDiff,
-} from '../../../client/calls/history.js'
-import { HISTORY_LIMIT_MAX } from '../../../client/channel/znode-history.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { formatId } from '../../../model/ids.js'
-import { difference } from '../../../monitoring/admin/page/line-difference.js'
-import { command, OPTIONAL_PATH, PATH, refuse } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
-import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from '../settings/settings.js'
-import { reader, readFlags } from './read.js'
-import { valueFields } from './znode-value.js'
+} from '../../../client/calls/history.ts'
+import { HISTORY_LIMIT_MAX } from '../../../client/channel/znode-history.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { formatId } from '../../../model/ids.ts'
+import { difference } from '../../../monitoring/admin/page/line-difference.ts'
+import { command, OPTIONAL_PATH, PATH, refuse } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from '../settings/settings.ts'
+import { reader, readFlags } from './read.ts'
+import { valueFields } from './znode-value.ts'
 
 type State = PastData<Uint8Array> | undefined
 

@@ -6,15 +6,15 @@
  * - If this process dies, even by SIGKILL, a guard process kills them.
  */
 import { isatty } from 'node:tty'
-import type { Client } from '../../../client/client.js'
-import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { Lease } from '../../../recipes/lease/lease.js'
-import type { Call } from '../../command.js'
-import { LEASE_LOST } from '../../exit-codes.js'
-import { report } from '../../run.js'
-import { startProgram } from './child-program.js'
-import { ProgramProcesses, send, startGuard } from './program-processes.js'
+import type { Client } from '../../../client/client.ts'
+import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { Lease } from '../../../recipes/lease/lease.ts'
+import type { Call } from '../../command.ts'
+import { LEASE_LOST } from '../../exit-codes.ts'
+import { report } from '../../run.ts'
+import { startProgram } from './child-program.ts'
+import { ProgramProcesses, send, startGuard } from './program-processes.ts'
 
 /** The time in which processes may end by themselves after the program, as the `tee` of `exec > >(tee log)` does. */
 const SELF_END_MS = 1000

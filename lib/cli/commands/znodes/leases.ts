@@ -1,14 +1,14 @@
 /** The commands lock, elect, leader and holders. They use the layouts of the recipes, which are Curator's. */
-import { rxjs } from '../../../client/streams/rxjs.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { TIMER_MS_MAX } from '../../../model/timing.js'
-import type { Lease } from '../../../recipes/lease/lease.js'
-import { command, OPTIONAL_PATH, PATH } from '../../command.js'
-import { LEASE_LOST, TRY_AGAIN } from '../../exit-codes.js'
-import { serverFlags } from '../../server-flags.js'
-import { programExitCodes } from './child-program.js'
-import { programFlags, runWithLease } from './leased-program.js'
-import { reader, readFlags } from './read.js'
+import { rxjs } from '../../../client/streams/rxjs.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { TIMER_MS_MAX } from '../../../model/timing.ts'
+import type { Lease } from '../../../recipes/lease/lease.ts'
+import { command, OPTIONAL_PATH, PATH } from '../../command.ts'
+import { LEASE_LOST, TRY_AGAIN } from '../../exit-codes.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { programExitCodes } from './child-program.ts'
+import { programFlags, runWithLease } from './leased-program.ts'
+import { reader, readFlags } from './read.ts'
 
 const shared = { operands: [PATH], runsProgram: true, outsideShell: true } as const
 const leaseFlags = {
@@ -39,7 +39,7 @@ export const lock = command({
   async run(call) {
     const { operands, flags, signal } = call
     const path = operands[0]!
-    const { Lock } = await import('../../../recipes/locks/lock.js')
+    const { Lock } = await import('../../../recipes/locks/lock.ts')
     const zk = await call.connect()
     const lock = new Lock(zk, path, { name: flags.name })
     const lease = await (flags.wait === 0 ? lock.tryAcquire({ signal }) : lock.acquire({ signal, timeout: flags.wait }))
@@ -60,7 +60,7 @@ ${ABOUT_COMMAND}`,
   exitCodes: { [LEASE_LOST]: 'the leadership was lost, with --once', ...programExitCodes },
   async run(call) {
     const { operands, flags } = call
-    const { lead } = await import('../../../recipes/locks/lead.js')
+    const { lead } = await import('../../../recipes/locks/lead.ts')
     const zk = await call.connect({ onExpiry: 'renew' })
     const last = new AbortController()
     const options = { name: flags.name, signal: AbortSignal.any([call.signal, last.signal]) }
@@ -89,8 +89,8 @@ export const leader = command({
   exitCodes: { 1: 'there is none' },
   async run(call) {
     const [{ leader$ }, { stateWhere }] = await Promise.all([
-      import('../../../recipes/locks/lead.js'),
-      import('../../../recipes/lease/scope.js'),
+      import('../../../recipes/locks/lead.ts'),
+      import('../../../recipes/lease/scope.ts'),
     ])
     const path = call.operands[0]!
     const { map } = rxjs()
@@ -113,7 +113,7 @@ SINCE is when the process asked for the lock.`,
   examples: ['vivarium holders /locks/migrate', 'vivarium holders --json | jq -r .name'],
   exitCodes: { 1: 'there is none' },
   async run(call) {
-    const { showHolders } = await import('./lock-holders.js')
+    const { showHolders } = await import('./lock-holders.ts')
     return showHolders(await reader(call), call.operands[0] ?? call.workingPath ?? '/', call.out)
   },
 })

@@ -2,14 +2,14 @@
  * The commands that list znodes: ls and tree. A listing is not a snapshot: a znode deleted meanwhile is omitted.
  * A znode without read permission is reported, and the listing continues.
  */
-import type { Data } from '../../../client/api/reads.js'
-import { hasCode } from '../../../model/errors.js'
-import { joinPath, nameOf } from '../../../model/tree/path.js'
-import { type Call, command, OPTIONAL_PATH } from '../../command.js'
-import { exitCodeOf } from '../../exit-codes.js'
-import { report } from '../../run.js'
-import { reader, readFlags } from './read.js'
-import { valueFields, withValue } from './znode-value.js'
+import type { Data } from '../../../client/api/reads.ts'
+import { hasCode } from '../../../model/errors.ts'
+import { joinPath, nameOf } from '../../../model/tree/path.ts'
+import { type Call, command, OPTIONAL_PATH } from '../../command.ts'
+import { exitCodeOf } from '../../exit-codes.ts'
+import { report } from '../../run.ts'
+import { reader, readFlags } from './read.ts'
+import { valueFields, withValue } from './znode-value.ts'
 
 /** How many siblings are read in one round trip. */
 const READS_AT_ONCE = 64

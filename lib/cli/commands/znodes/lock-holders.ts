@@ -1,12 +1,12 @@
 /** The implementation of `vivarium holders`. It reads the locks as the admin page does. */
-import type { Client } from '../../../client/client.js'
-import { formatId } from '../../../model/ids.js'
-import type { Rows } from '../../../model/messages/inspection.js'
-import type { LockView } from '../../../monitoring/admin/page/answers.js'
-import { locksView, readLocks } from '../../../monitoring/admin/views/lock-view.js'
-import type { TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
-import { aligned, type Output } from '../../output.js'
-import { readsBelow } from './reads-below.js'
+import type { Client } from '../../../client/client.ts'
+import { formatId } from '../../../model/ids.ts'
+import type { Rows } from '../../../model/messages/inspection.ts'
+import type { LockView } from '../../../monitoring/admin/page/answers.ts'
+import { locksView, readLocks } from '../../../monitoring/admin/views/lock-view.ts'
+import type { TreeReads } from '../../../monitoring/admin/views/tree-reads.ts'
+import { aligned, type Output } from '../../output.ts'
+import { readsBelow } from './reads-below.ts'
 
 const CONTENDERS_MAX = 100
 

@@ -3,19 +3,19 @@
  * All steps are parsed and validated before the session opens.
  */
 
-import { type MultiOp, op, type ReadChildren, type ReadOp, type ReadValue } from '../../../client/calls/transaction.js'
-import { editedValue } from '../../../client/settings/edited-value.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { attempt } from '../../../start/files.js'
-import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'
-import { exitCodeOf } from '../../exit-codes.js'
-import { readLines } from '../../input.js'
-import { parse } from '../../parse.js'
-import { report } from '../../run.js'
-import { wordsOf } from '../../shell/words.js'
-import { reader, readFlags } from './read.js'
-import { kindFlags, kindOf, versionFlag } from './write.js'
-import { givenValue, VALUE, valueFields, valueFlags, withValue } from './znode-value.js'
+import { type MultiOp, op, type ReadChildren, type ReadOp, type ReadValue } from '../../../client/calls/transaction.ts'
+import { editedValue } from '../../../client/settings/edited-value.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { attempt } from '../../../start/files.ts'
+import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.ts'
+import { exitCodeOf } from '../../exit-codes.ts'
+import { readLines } from '../../input.ts'
+import { parse } from '../../parse.ts'
+import { report } from '../../run.ts'
+import { wordsOf } from '../../shell/words.ts'
+import { reader, readFlags } from './read.ts'
+import { kindFlags, kindOf, versionFlag } from './write.ts'
+import { givenValue, VALUE, valueFields, valueFlags, withValue } from './znode-value.ts'
 
 export const multi = command({
   name: 'multi',

@@ -10,7 +10,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { attempt } from '../../../start/files.js'
+import { attempt } from '../../../start/files.ts'
 
 const POLL_MS = 20
 const SHELL = '/bin/sh'

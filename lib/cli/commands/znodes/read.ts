@@ -4,15 +4,15 @@
  * Each command has a new session, possibly on another server than the previous command. So a read syncs first, and a
  * script reads its own writes.
  */
-import type { Client } from '../../../client/client.js'
-import { except } from '../../../client/session/reply-error.js'
-import type { Stat } from '../../../client/values/stat.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { formatId } from '../../../model/ids.js'
-import { type Call, command, OPTIONAL_PATH, PATH } from '../../command.js'
-import { aligned } from '../../output.js'
-import { serverFlags } from '../../server-flags.js'
-import { valueFields } from './znode-value.js'
+import type { Client } from '../../../client/client.ts'
+import { except } from '../../../client/session/reply-error.ts'
+import type { Stat } from '../../../client/values/stat.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { formatId } from '../../../model/ids.ts'
+import { type Call, command, OPTIONAL_PATH, PATH } from '../../command.ts'
+import { aligned } from '../../output.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { valueFields } from './znode-value.ts'
 
 export const readFlags = {
   stale: { help: "reads the server's replica without a sync with the leader" },

@@ -1,10 +1,10 @@
 /** Lets a command read recipes with the views of the admin page. */
-import type { Client } from '../../../client/client.js'
-import { isWithin } from '../../../model/tree/path.js'
-import { inspect } from '../../../monitoring/admin/remote-members.js'
-import { RecipeSearch } from '../../../monitoring/admin/views/recipe-search.js'
-import { ChildNames, ChildPreviews, type TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
-import { systemClock } from '../../../platform/clock.js'
+import type { Client } from '../../../client/client.ts'
+import { isWithin } from '../../../model/tree/path.ts'
+import { inspect } from '../../../monitoring/admin/remote-members.ts'
+import { RecipeSearch } from '../../../monitoring/admin/views/recipe-search.ts'
+import { ChildNames, ChildPreviews, type TreeReads } from '../../../monitoring/admin/views/tree-reads.ts'
+import { systemClock } from '../../../platform/clock.ts'
 
 /** The page's search matches any part of a path, and this one only a subtree. */
 export function readsBelow(zk: Client, root: string): TreeReads {

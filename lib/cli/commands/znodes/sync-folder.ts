@@ -3,17 +3,17 @@
  * Changes go to standard output. Everything else goes to standard error.
  */
 
-import { changedFields } from '../../../client/calls/confirmation.js'
-import type { Client } from '../../../client/client.js'
-import { whyNotDurable } from '../../../client/durable.js'
-import type { ChangeCheck, FolderChange, FolderPass } from '../../../client/folder/folder-sync.js'
-import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
-import { command, PATH, refuse } from '../../command.js'
-import { UNAVAILABLE, USAGE } from '../../exit-codes.js'
-import type { Output } from '../../output.js'
-import { serverFlags } from '../../server-flags.js'
-import { awaitInstances, checkWait, waitFlags } from '../settings/settings.js'
-import { askInstances, type CheckCall, checkFlags, passes, printVerdict } from './check-flag.js'
+import { changedFields } from '../../../client/calls/confirmation.ts'
+import type { Client } from '../../../client/client.ts'
+import { whyNotDurable } from '../../../client/durable.ts'
+import type { ChangeCheck, FolderChange, FolderPass } from '../../../client/folder/folder-sync.ts'
+import { type ErrorCode, ZooKeeperError } from '../../../model/errors.ts'
+import { command, PATH, refuse } from '../../command.ts'
+import { UNAVAILABLE, USAGE } from '../../exit-codes.ts'
+import type { Output } from '../../output.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { awaitInstances, checkWait, waitFlags } from '../settings/settings.ts'
+import { askInstances, type CheckCall, checkFlags, passes, printVerdict } from './check-flag.ts'
 
 const exitCodes: Partial<Record<ErrorCode, number>> = {
   BAD_ARGUMENTS: USAGE,
@@ -64,7 +64,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     if (wait && (dryRun || flags['to-folder'])) refuse('--wait excludes --dry-run and --to-folder')
     if (flags.check && flags['to-folder']) refuse('--check excludes --to-folder')
     const once = flags.once === true || wait
-    const { runSync } = await import('../../../client/folder/run-sync.js')
+    const { runSync } = await import('../../../client/folder/run-sync.ts')
     const zk = await connect({ onExpiry: 'renew' })
     await checkWait({ flags, out, signal }, zk, path!)
     const print = printer(out, { dryRun, values })

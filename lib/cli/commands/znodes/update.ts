@@ -1,11 +1,11 @@
 /** `vivarium update`: compare-and-set with a program as the update function. */
 import type { ChildProcess } from 'node:child_process'
-import { unmarkChanges } from '../../../client/values/default-marks.js'
-import { command, PATH, refuse } from '../../command.js'
-import { readAll } from '../../input.js'
-import { serverFlags } from '../../server-flags.js'
-import { programExitCodes, startProgram } from './child-program.js'
-import { emptyFlag, valueFields } from './znode-value.js'
+import { unmarkChanges } from '../../../client/values/default-marks.ts'
+import { command, PATH, refuse } from '../../command.ts'
+import { readAll } from '../../input.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { programExitCodes, startProgram } from './child-program.ts'
+import { emptyFlag, valueFields } from './znode-value.ts'
 
 export const update = command({
   name: 'update',

@@ -3,10 +3,10 @@
  * Memory stays bounded with a slow reader: it gets the latest state, or a `gap` in place of events.
  */
 import { defer, map, merge, type Observable } from 'rxjs'
-import type { Client } from '../../../client/client.js'
-import type { ZnodeEvent } from '../../../client/streams/streams.js'
-import type { Stat } from '../../../client/values/stat.js'
-import { joinPath } from '../../../model/tree/path.js'
+import type { Client } from '../../../client/client.ts'
+import type { ZnodeEvent } from '../../../client/streams/streams.ts'
+import type { Stat } from '../../../client/values/stat.ts'
+import { joinPath } from '../../../model/tree/path.ts'
 
 const EVENTS_WAITING_MAX = 100_000
 

@@ -1,7 +1,7 @@
 /** `vivarium watch`: prints changes as they happen, across reconnects and new sessions. */
-import { command, PATH, refuse } from '../../command.js'
-import { serverFlags } from '../../server-flags.js'
-import { valueFields, withValue } from './znode-value.js'
+import { command, PATH, refuse } from '../../command.ts'
+import { serverFlags } from '../../server-flags.ts'
+import { valueFields, withValue } from './znode-value.ts'
 
 export const watch = command({
   name: 'watch',
@@ -24,7 +24,7 @@ The znode need not exist. Of a burst of changes, or those during a lost connecti
   exitCodes: { 0: '--count is reached; without --count, ended by a signal' },
   async run({ operands: [path], flags, connect, out, signal }) {
     if (flags.children && (flags.recursive || flags.events)) refuse('--children excludes --recursive and --events')
-    const { eventLines, stateLines } = await import('./watch-lines.js')
+    const { eventLines, stateLines } = await import('./watch-lines.ts')
     const zk = await connect({ onExpiry: 'renew' })
     const whyStale = `the connection is lost${flags.recursive ? ', or writes outpace the reads' : ''}`
     let changes = 0

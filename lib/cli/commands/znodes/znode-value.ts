@@ -3,9 +3,9 @@
  * No byte is changed: data that is not UTF-8 is shown as Base64.
  */
 import { isUtf8 } from 'node:buffer'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { type Call, type Operand, refuse } from '../../command.js'
-import { readInput } from '../../input.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { type Call, type Operand, refuse } from '../../command.ts'
+import { readInput } from '../../input.ts'
 
 export const VALUE: Operand = { name: 'VALUE', optional: true }
 

@@ -4,15 +4,15 @@
  * - The result is the exact state after one txn. The logs must cover every txn that any snapshot reflects.
  * - If ZooKeeper recorded a digest for that state, the result must match it.
  */
-import { ZooKeeperError } from '../../../model/errors.js'
-import { parentOf, validatePath } from '../../../model/tree/path.js'
-import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
-import { EMPTY_ZNODE, noteOn, type TreeCopy } from '../tree-copy.js'
-import { type DataFile, findDataFiles, snapshotZxid } from './data-files.js'
-import { owningSession } from './fuzzy-tree.js'
-import { damageOf, lossAfter, type Replayed, replay } from './replay.js'
-import { readSnapshot, type Snapshot, UNLISTED_ACL } from './snapshot-reader.js'
-import { hasDigest } from './tree-digest.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { parentOf, validatePath } from '../../../model/tree/path.ts'
+import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../model/zxid.ts'
+import { EMPTY_ZNODE, noteOn, type TreeCopy } from '../tree-copy.ts'
+import { type DataFile, findDataFiles, snapshotZxid } from './data-files.ts'
+import { owningSession } from './fuzzy-tree.ts'
+import { damageOf, lossAfter, type Replayed, replay } from './replay.ts'
+import { readSnapshot, type Snapshot, UNLISTED_ACL } from './snapshot-reader.ts'
+import { hasDigest } from './tree-digest.ts'
 
 interface DataDirOptions {
   /** ZooKeeper's `dataLogDir`. @default the data directory */

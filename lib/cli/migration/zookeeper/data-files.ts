@@ -5,8 +5,8 @@
  */
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { compareZxid, type Zxid, zxidFromBigint } from '../../../model/zxid.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { compareZxid, type Zxid, zxidFromBigint } from '../../../model/zxid.ts'
 
 export interface DataFile {
   readonly file: string

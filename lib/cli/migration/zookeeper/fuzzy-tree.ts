@@ -7,14 +7,14 @@
  * core/tree/data-tree.ts does not allow.
  * ZooKeeper: DataTree.processTxn.
  */
-import { AclTable, Ephemerals } from '../../../core/tree/tree-contents.js'
-import type { SessionId } from '../../../model/ids.js'
-import type { CreateTxn } from '../../../model/messages/txn.js'
-import { parentOf } from '../../../model/tree/path.js'
-import { CONTAINER_SENTINEL, type LifetimeSentinel, ttlOf, ttlSentinel, type Znode } from '../../../model/tree/znode.js'
-import { keepData } from '../../../model/tree/znode-data.js'
-import { later, type Zxid } from '../../../model/zxid.js'
-import type { Change, LoggedTxn } from './logged-txn.js'
+import { AclTable, Ephemerals } from '../../../core/tree/tree-contents.ts'
+import type { SessionId } from '../../../model/ids.ts'
+import type { CreateTxn } from '../../../model/messages/txn.ts'
+import { parentOf } from '../../../model/tree/path.ts'
+import { CONTAINER_SENTINEL, type LifetimeSentinel, ttlOf, ttlSentinel, type Znode } from '../../../model/tree/znode.ts'
+import { keepData } from '../../../model/tree/znode-data.ts'
+import { later, type Zxid } from '../../../model/zxid.ts'
+import type { Change, LoggedTxn } from './logged-txn.ts'
 
 /** The session that owns an ephemeral. ZooKeeper allows server id 255, so a session id can start like a TTL owner. */
 export function owningSession({ owner }: Znode): SessionId | undefined {

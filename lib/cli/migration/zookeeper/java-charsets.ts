@@ -3,7 +3,7 @@
  * Before Java 18 the locale or the code page of Windows sets that charset, and `file.encoding` overrides it.
  */
 
-import { attempt } from '../../../start/files.js'
+import { attempt } from '../../../start/files.ts'
 
 type Encoder = (text: string) => Uint8Array
 

@@ -8,8 +8,8 @@
  * ZooKeeper: FileTxnLog.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { adler32 } from '../../../zookeeper/jute/adler32.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { adler32 } from '../../../zookeeper/jute/adler32.ts'
 
 const MAGIC = 'ZKLG'
 const FILE_HEADER_BYTES = 16

@@ -3,17 +3,17 @@
  * ZooKeeper: SerializeUtils.deserializeTxn, module `txn` of zookeeper.jute.
  */
 
-import type { SessionId } from '../../../model/ids.js'
-import type { CreateTxn, DeleteTxn, SetAclTxn, SetDataTxn } from '../../../model/messages/txn.js'
-import type { Digest } from '../../../model/tree/digest.js'
-import { CONTAINER_SENTINEL, ttlSentinel } from '../../../model/tree/znode.js'
-import type { Zxid } from '../../../model/zxid.js'
-import { aclOf } from '../../../zookeeper/jute/model-values.js'
-import { OpCode } from '../../../zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../../zookeeper/jute/reader.js'
-import { acl } from '../../../zookeeper/jute/records.js'
-import { buffer, int, list, long, record, session, text, zxid } from '../../../zookeeper/jute/schema.js'
-import { readTreeDigest, TREE_DIGEST_BYTES } from './tree-digest.js'
+import type { SessionId } from '../../../model/ids.ts'
+import type { CreateTxn, DeleteTxn, SetAclTxn, SetDataTxn } from '../../../model/messages/txn.ts'
+import type { Digest } from '../../../model/tree/digest.ts'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../model/tree/znode.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import { aclOf } from '../../../zookeeper/jute/model-values.ts'
+import { OpCode } from '../../../zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../../zookeeper/jute/reader.ts'
+import { acl } from '../../../zookeeper/jute/records.ts'
+import { buffer, int, list, long, record, session, text, zxid } from '../../../zookeeper/jute/schema.ts'
+import { readTreeDigest, TREE_DIGEST_BYTES } from './tree-digest.ts'
 
 export type Change =
   | CreateTxn

@@ -3,14 +3,14 @@
  * ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
  */
 
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import type { Digest } from '../../../model/tree/digest.js'
-import { formatZxid, isAfter, isAtMost, type Zxid, zxidToBigint } from '../../../model/zxid.js'
-import type { DataFile } from './data-files.js'
-import { FuzzyTree } from './fuzzy-tree.js'
-import { recordsOf } from './log-file.js'
-import { decodeTxn } from './logged-txn.js'
-import type { Snapshot } from './snapshot-reader.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import type { Digest } from '../../../model/tree/digest.ts'
+import { formatZxid, isAfter, isAtMost, type Zxid, zxidToBigint } from '../../../model/zxid.ts'
+import type { DataFile } from './data-files.ts'
+import { FuzzyTree } from './fuzzy-tree.ts'
+import { recordsOf } from './log-file.ts'
+import { decodeTxn } from './logged-txn.ts'
+import type { Snapshot } from './snapshot-reader.ts'
 
 export interface Replayed {
   /** The last txn that was applied. */

@@ -3,16 +3,16 @@
  * It covers paths, data and Stats, so a match proves that the replay restored all of those.
  * core/tree/digest.ts computes it. ZooKeeper: DigestCalculator.
  */
-import { contentState, TreeDigest } from '../../../core/tree/digest.js'
-import { stored } from '../../../core/tree/stored-znode.js'
-import { CRC_START, crcBytes } from '../../../model/crc32.js'
-import { type Digest, sameDigest } from '../../../model/tree/digest.js'
-import type { Znode } from '../../../model/tree/znode.js'
-import { bytesOfData } from '../../../model/tree/znode-data.js'
-import type { JuteReader } from '../../../zookeeper/jute/reader.js'
-import { DIGEST_VERSION } from '../../../zookeeper/jute/snapshot-records.js'
-import type { Znodes } from '../tree-copy.js'
-import { otherCharsets } from './java-charsets.js'
+import { contentState, TreeDigest } from '../../../core/tree/digest.ts'
+import { stored } from '../../../core/tree/stored-znode.ts'
+import { CRC_START, crcBytes } from '../../../model/crc32.ts'
+import { type Digest, sameDigest } from '../../../model/tree/digest.ts'
+import type { Znode } from '../../../model/tree/znode.ts'
+import { bytesOfData } from '../../../model/tree/znode-data.ts'
+import type { JuteReader } from '../../../zookeeper/jute/reader.ts'
+import { DIGEST_VERSION } from '../../../zookeeper/jute/snapshot-records.ts'
+import type { Znodes } from '../tree-copy.ts'
+import { otherCharsets } from './java-charsets.ts'
 
 export const TREE_DIGEST_BYTES = 12
 

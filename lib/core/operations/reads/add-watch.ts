@@ -1,7 +1,7 @@
 /** addWatch: registers a persistent watch on any path, existing or not. READ is checked when an event is delivered. */
-import type { AddWatchRequest } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import type { ReadOperation } from '../operation.js'
+import type { AddWatchRequest } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import type { ReadOperation } from '../operation.ts'
 
 export const addWatch: ReadOperation<AddWatchRequest> = {
   kind: 'read',

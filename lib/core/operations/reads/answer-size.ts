@@ -2,7 +2,7 @@
  * Estimates the bytes of a read's answer before it is built. The answer to a short request could fill the memory, and
  * all other clients would wait while it is built.
  */
-import type { ReadStepResponse } from '../../../model/messages/response.js'
+import type { ReadStepResponse } from '../../../model/messages/response.ts'
 
 /** The Stat and the header of a result. */
 const RESULT_BYTES = 96

@@ -4,8 +4,8 @@
  *   in order.
  * - Nothing is replicated: identities belong to the attachment, not to the session.
  */
-import type { AuthenticatedRequest } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import type { ReadOperation } from '../operation.js'
+import type { AuthenticatedRequest } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import type { ReadOperation } from '../operation.ts'
 
 export const authenticated: ReadOperation<AuthenticatedRequest> = { kind: 'read', answer: () => DONE }

@@ -3,11 +3,11 @@
  * Needs READ on that znode only.
  */
 
-import type { CountDescendantsRequest } from '../../../model/messages/request.js'
-import { errorResponse } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import type { DataTree } from '../../tree/data-tree.js'
-import { NO_NODE, type ReadOperation } from '../operation.js'
+import type { CountDescendantsRequest } from '../../../model/messages/request.ts'
+import { errorResponse } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import type { DataTree } from '../../tree/data-tree.ts'
+import { NO_NODE, type ReadOperation } from '../operation.ts'
 
 export const countDescendants: ReadOperation<CountDescendantsRequest> = {
   kind: 'read',

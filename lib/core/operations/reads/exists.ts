@@ -3,10 +3,10 @@
  * Needs READ on the znode itself (ZOOKEEPER-2590). A refused request sets no watch.
  */
 
-import type { ExistsRequest } from '../../../model/messages/request.js'
-import { errorResponse } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { NO_NODE, type ReadOperation } from '../operation.js'
+import type { ExistsRequest } from '../../../model/messages/request.ts'
+import { errorResponse } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { NO_NODE, type ReadOperation } from '../operation.ts'
 
 export const exists: ReadOperation<ExistsRequest> = {
   kind: 'read',

@@ -1,9 +1,9 @@
 /** getAcl: needs READ or ADMIN. Without ADMIN the password hashes of `digest` entries are masked. */
 
-import type { GetAclRequest } from '../../../model/messages/request.js'
-import { errorResponse } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { NO_NODE, type ReadOperation } from '../operation.js'
+import type { GetAclRequest } from '../../../model/messages/request.ts'
+import { errorResponse } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { NO_NODE, type ReadOperation } from '../operation.ts'
 
 export const getAcl: ReadOperation<GetAclRequest> = {
   kind: 'read',

@@ -1,10 +1,10 @@
 /** getChildren: answers the names, in no promised order, and the parent's Stat. Sets the watch only on success. */
 
-import type { GetChildrenRequest } from '../../../model/messages/request.js'
-import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { ANSWER_TOO_LARGE, type Answer, NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
-import { TEXT_BYTES_MIN, textsBytes } from './answer-size.js'
+import type { GetChildrenRequest } from '../../../model/messages/request.ts'
+import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { ANSWER_TOO_LARGE, type Answer, NO_NODE, type ReadContext, type ReadOperation } from '../operation.ts'
+import { TEXT_BYTES_MIN, textsBytes } from './answer-size.ts'
 
 export const getChildren: ReadOperation<GetChildrenRequest> = { kind: 'read', answer: answerGetChildren }
 

@@ -1,10 +1,10 @@
 /** getData: answers data and Stat. Sets the watch only on success. The path is not validated: a bad one is NO_NODE. */
 
-import type { GetDataRequest } from '../../../model/messages/request.js'
-import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { bytesOfData } from '../../../model/tree/znode-data.js'
-import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+import type { GetDataRequest } from '../../../model/messages/request.ts'
+import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { bytesOfData } from '../../../model/tree/znode-data.ts'
+import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.ts'
 
 export const getData: ReadOperation<GetDataRequest> = { kind: 'read', answer: answerGetData }
 

@@ -2,9 +2,9 @@
  * getEphemerals: the paths of the requesting session's ephemerals, in no promised order. No ACL is checked.
  * The prefix is a text, not a path: `/a` matches `/ab`. A blank prefix and `/` match all.
  */
-import type { GetEphemeralsRequest } from '../../../model/messages/request.js'
-import { ANSWER_TOO_LARGE, type ReadOperation } from '../operation.js'
-import { textsBytes } from './answer-size.js'
+import type { GetEphemeralsRequest } from '../../../model/messages/request.ts'
+import { ANSWER_TOO_LARGE, type ReadOperation } from '../operation.ts'
+import { textsBytes } from './answer-size.ts'
 
 export const getEphemerals: ReadOperation<GetEphemeralsRequest> = {
   kind: 'read',

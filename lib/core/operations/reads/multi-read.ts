@@ -3,13 +3,13 @@
  * - Each step has its own result or error. The whole request fails only if its answer would be too large.
  * - No step sets a watch, even if it asks for one.
  */
-import { unreachable } from '../../../model/invariant.js'
-import type { MultiReadRequest, ReadStep } from '../../../model/messages/request.js'
-import type { ReadStepResponse } from '../../../model/messages/response.js'
-import { ANSWER_TOO_LARGE, type Answer, type ReadContext, type ReadOperation } from '../operation.js'
-import { resultBytes } from './answer-size.js'
-import { answerGetChildren } from './get-children.js'
-import { answerGetData } from './get-data.js'
+import { unreachable } from '../../../model/invariant.ts'
+import type { MultiReadRequest, ReadStep } from '../../../model/messages/request.ts'
+import type { ReadStepResponse } from '../../../model/messages/response.ts'
+import { ANSWER_TOO_LARGE, type Answer, type ReadContext, type ReadOperation } from '../operation.ts'
+import { resultBytes } from './answer-size.ts'
+import { answerGetChildren } from './get-children.ts'
+import { answerGetData } from './get-data.ts'
 
 export const multiRead: ReadOperation<MultiReadRequest> = { kind: 'read', answer: answerMultiRead }
 

@@ -1,7 +1,7 @@
 /** removeWatches: removes the client's watches on exactly this path. NO_WATCHER if there were none. */
-import type { RemoveWatchesRequest } from '../../../model/messages/request.js'
-import { DONE, errorResponse } from '../../../model/messages/response.js'
-import type { ReadOperation } from '../operation.js'
+import type { RemoveWatchesRequest } from '../../../model/messages/request.ts'
+import { DONE, errorResponse } from '../../../model/messages/response.ts'
+import type { ReadOperation } from '../operation.ts'
 
 export const removeWatches: ReadOperation<RemoveWatchesRequest> = {
   kind: 'read',

@@ -4,10 +4,10 @@
  * since 3.9.6).
  */
 
-import type { SetWatchesRequest } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import { Permission } from '../../../model/tree/acl.js'
-import type { ReadOperation } from '../operation.js'
+import type { SetWatchesRequest } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import type { ReadOperation } from '../operation.ts'
 
 export const setWatches: ReadOperation<SetWatchesRequest> = {
   kind: 'read',

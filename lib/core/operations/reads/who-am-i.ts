@@ -1,6 +1,6 @@
 /** whoAmI: the client's identities in the order in which it got them, with the names that their schemes show. */
-import type { WhoAmIRequest } from '../../../model/messages/request.js'
-import type { ReadOperation } from '../operation.js'
+import type { WhoAmIRequest } from '../../../model/messages/request.ts'
+import type { ReadOperation } from '../operation.ts'
 
 export const whoAmI: ReadOperation<WhoAmIRequest> = {
   kind: 'read',

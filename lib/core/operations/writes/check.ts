@@ -5,14 +5,14 @@
  * Outside a multi it is refused: it has no result, and in ZooKeeper it corrupted the order (ZOOKEEPER-2623).
  */
 
-import type { CheckRequest } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import type { CheckTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { validatePath } from '../../../model/tree/path.js'
-import { sameZxid } from '../../../model/zxid.js'
-import { type AppliedOperation, errorTxn, type PrepareContext } from '../operation.js'
-import { versionMatches } from './write-checks.js'
+import type { CheckRequest } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import type { CheckTxn, ErrorTxn } from '../../../model/messages/txn.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { validatePath } from '../../../model/tree/path.ts'
+import { sameZxid } from '../../../model/zxid.ts'
+import { type AppliedOperation, errorTxn, type PrepareContext } from '../operation.ts'
+import { versionMatches } from './write-checks.ts'
 
 export const check: AppliedOperation<CheckRequest, CheckTxn> = {
   kind: 'write',

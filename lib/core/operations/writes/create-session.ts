@@ -2,10 +2,10 @@
  * createSession: requested by the peer that a client attaches to. That peer chooses the id and the password.
  * Nothing is checked: a repeated request writes the same record. ZooKeeper: OpCode.createSession.
  */
-import type { CreateSessionRequest } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import type { CreateSessionTxn } from '../../../model/messages/txn.js'
-import type { AppliedOperation } from '../operation.js'
+import type { CreateSessionRequest } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import type { CreateSessionTxn } from '../../../model/messages/txn.ts'
+import type { AppliedOperation } from '../operation.ts'
 
 export const createSession: AppliedOperation<CreateSessionRequest, CreateSessionTxn> = {
   kind: 'write',

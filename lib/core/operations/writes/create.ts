@@ -6,23 +6,23 @@
  * ZooKeeper: PrepRequestProcessor.pRequest2TxnCreate, DataTree.createNode.
  */
 
-import type { ReplyCode } from '../../../model/errors.js'
-import type { SessionId } from '../../../model/ids.js'
-import { MEMBERS_PATH } from '../../../model/members/member-list.js'
-import type { CreateRequest } from '../../../model/messages/request.js'
-import { errorResponse, type StepResponse } from '../../../model/messages/response.js'
-import type { CreateTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { parentOf, sequenceSuffix, validatePath } from '../../../model/tree/path.js'
-import { CONTAINER_SENTINEL, isTtl, type Owner, sessionOf, ttlSentinel } from '../../../model/tree/znode.js'
+import type { ReplyCode } from '../../../model/errors.ts'
+import type { SessionId } from '../../../model/ids.ts'
+import { MEMBERS_PATH } from '../../../model/members/member-list.ts'
+import type { CreateRequest } from '../../../model/messages/request.ts'
+import { errorResponse, type StepResponse } from '../../../model/messages/response.ts'
+import type { CreateTxn, ErrorTxn } from '../../../model/messages/txn.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { parentOf, sequenceSuffix, validatePath } from '../../../model/tree/path.ts'
+import { CONTAINER_SENTINEL, isTtl, type Owner, sessionOf, ttlSentinel } from '../../../model/tree/znode.ts'
 import {
   type AppliedOperation,
   type ApplyContext,
   errorTxn,
   type PreparationLimits,
   type PrepareContext,
-} from '../operation.js'
-import { exceedsQuota, growsTooMuch } from './write-checks.js'
+} from '../operation.ts'
+import { exceedsQuota, growsTooMuch } from './write-checks.ts'
 
 const BELOW_MEMBERS = `${MEMBERS_PATH}/`
 

@@ -3,14 +3,14 @@
  * System znodes are refused by path. ZooKeeper: PrepRequestProcessor, OpCode.delete.
  */
 
-import type { DeleteRequest } from '../../../model/messages/request.js'
-import { DONE, type StepResponse } from '../../../model/messages/response.js'
-import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { parentOf } from '../../../model/tree/path.js'
-import { isSystemPath } from '../../tree/stored-znode.js'
-import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { versionMatches } from './write-checks.js'
+import type { DeleteRequest } from '../../../model/messages/request.ts'
+import { DONE, type StepResponse } from '../../../model/messages/response.ts'
+import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { parentOf } from '../../../model/tree/path.ts'
+import { isSystemPath } from '../../tree/stored-znode.ts'
+import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.ts'
+import { versionMatches } from './write-checks.ts'
 
 export const deleteOperation: AppliedOperation<DeleteRequest, DeleteTxn> = {
   kind: 'write',

@@ -6,11 +6,11 @@
  * ZooKeeper: PrepRequestProcessor, OpCode.deleteContainer.
  */
 
-import type { ReapRequest } from '../../../model/messages/request.js'
-import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { isSentinel } from '../../../model/tree/znode.js'
-import { sameZxid } from '../../../model/zxid.js'
-import { errorTxn, type PrepareContext, type WriteOperation } from '../operation.js'
+import type { ReapRequest } from '../../../model/messages/request.ts'
+import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.ts'
+import { isSentinel } from '../../../model/tree/znode.ts'
+import { sameZxid } from '../../../model/zxid.ts'
+import { errorTxn, type PrepareContext, type WriteOperation } from '../operation.ts'
 
 export const reap: WriteOperation<ReapRequest> = { kind: 'write', needsSpace: false, prepare: prepareReap }
 

@@ -4,30 +4,30 @@
  * quorum/member-lists.ts explains the effect on quorums. ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
  */
 
-import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
-import { changedMembers, memberChangeErrors } from '../../../model/members/changed-members.js'
-import { type Member, sameVoterSet, voterSetOf } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdField, bootstrapIdOf } from '../../../model/members/lineage.js'
-import { bytesOfList, type DynamicConfig, MEMBERS_PATH } from '../../../model/members/member-list.js'
-import { configText } from '../../../model/members/server-lines.js'
-import type { ReconfigRequest } from '../../../model/messages/request.js'
-import { DONE, type Response } from '../../../model/messages/response.js'
-import type { ErrorTxn, ReconfigTxn } from '../../../model/messages/txn.js'
-import { Permission, READ_ACL_UNSAFE } from '../../../model/tree/acl.js'
-import { parentOf } from '../../../model/tree/path.js'
-import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
-import { CONFIG_PATH } from '../../tree/digest.js'
-import type { TreeOverlay } from '../../tree/tree-overlay.js'
+import { MAX_PEER_ID, type PeerId } from '../../../model/ids.ts'
+import { changedMembers, memberChangeErrors } from '../../../model/members/changed-members.ts'
+import { type Member, sameVoterSet, voterSetOf } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdField, bootstrapIdOf } from '../../../model/members/lineage.ts'
+import { bytesOfList, type DynamicConfig, MEMBERS_PATH } from '../../../model/members/member-list.ts'
+import { configText } from '../../../model/members/server-lines.ts'
+import type { ReconfigRequest } from '../../../model/messages/request.ts'
+import { DONE, type Response } from '../../../model/messages/response.ts'
+import type { ErrorTxn, ReconfigTxn } from '../../../model/messages/txn.ts'
+import { Permission, READ_ACL_UNSAFE } from '../../../model/tree/acl.ts'
+import { parentOf } from '../../../model/tree/path.ts'
+import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.ts'
+import { CONFIG_PATH } from '../../tree/digest.ts'
+import type { TreeOverlay } from '../../tree/tree-overlay.ts'
 import {
   type AppliedOperation,
   type ApplyContext,
   errorTxn,
   type LeaderMembers,
   type PrepareContext,
-} from '../operation.js'
-import { applyCreate } from './create.js'
-import { applySetData } from './set-data.js'
-import { nextVersion } from './write-checks.js'
+} from '../operation.ts'
+import { applyCreate } from './create.ts'
+import { applySetData } from './set-data.ts'
+import { nextVersion } from './write-checks.ts'
 
 export const reconfig: AppliedOperation<ReconfigRequest, ReconfigTxn> = {
   kind: 'write',

@@ -4,14 +4,14 @@
  * A bad ACL is refused before a missing znode. ZooKeeper: PrepRequestProcessor, OpCode.setACL.
  */
 
-import { MEMBERS_PATH } from '../../../model/members/member-list.js'
-import type { SetAclRequest } from '../../../model/messages/request.js'
-import type { StepResponse } from '../../../model/messages/response.js'
-import type { ErrorTxn, SetAclTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { validatePath } from '../../../model/tree/path.js'
-import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { growsTooMuch, nextVersion, versionMatches } from './write-checks.js'
+import { MEMBERS_PATH } from '../../../model/members/member-list.ts'
+import type { SetAclRequest } from '../../../model/messages/request.ts'
+import type { StepResponse } from '../../../model/messages/response.ts'
+import type { ErrorTxn, SetAclTxn } from '../../../model/messages/txn.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { validatePath } from '../../../model/tree/path.ts'
+import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.ts'
+import { growsTooMuch, nextVersion, versionMatches } from './write-checks.ts'
 
 export const setAcl: AppliedOperation<SetAclRequest, SetAclTxn> = {
   kind: 'write',

@@ -3,14 +3,14 @@
  * ZooKeeper: PrepRequestProcessor, OpCode.setData; DataTree.setData.
  */
 
-import { MEMBERS_PATH } from '../../../model/members/member-list.js'
-import type { SetDataRequest } from '../../../model/messages/request.js'
-import type { StepResponse } from '../../../model/messages/response.js'
-import type { ErrorTxn, SetDataTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { validatePath } from '../../../model/tree/path.js'
-import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { exceedsQuota, nextVersion, versionMatches } from './write-checks.js'
+import { MEMBERS_PATH } from '../../../model/members/member-list.ts'
+import type { SetDataRequest } from '../../../model/messages/request.ts'
+import type { StepResponse } from '../../../model/messages/response.ts'
+import type { ErrorTxn, SetDataTxn } from '../../../model/messages/txn.ts'
+import { Permission } from '../../../model/tree/acl.ts'
+import { validatePath } from '../../../model/tree/path.ts'
+import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.ts'
+import { exceedsQuota, nextVersion, versionMatches } from './write-checks.ts'
 
 export const setData: AppliedOperation<SetDataRequest, SetDataTxn> = {
   kind: 'write',

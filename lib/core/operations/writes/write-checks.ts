@@ -1,8 +1,8 @@
 /** The checks that several writes share: versions, ACL growth and quotas. */
-import { ANY_VERSION } from '../../../model/messages/request.js'
-import { ACL_GROWTH_MAX, aclGrowth } from '../../../model/messages/request-check.js'
-import type { Acl } from '../../../model/tree/acl.js'
-import type { PreparationLimits, PrepareContext } from '../operation.js'
+import { ANY_VERSION } from '../../../model/messages/request.ts'
+import { ACL_GROWTH_MAX, aclGrowth } from '../../../model/messages/request-check.ts'
+import type { Acl } from '../../../model/tree/acl.ts'
+import type { PreparationLimits, PrepareContext } from '../operation.ts'
 
 /**
  * Versions of znodes are signed 32-bit numbers. `version` counts setData, `aversion` counts setAcl.

@@ -8,12 +8,12 @@
  * ZooKeeper: ContainerManager.
  */
 
-import type { ReapRequest } from '../../../model/messages/request.js'
-import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/znode.js'
-import type { Now } from '../../input.js'
-import type { ProtocolOptions } from '../../protocol-options.js'
-import type { DataTree } from '../../tree/data-tree.js'
-import type { LifetimeAges } from '../../tree/lifetime-ages.js'
+import type { ReapRequest } from '../../../model/messages/request.ts'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/znode.ts'
+import type { Now } from '../../input.ts'
+import type { ProtocolOptions } from '../../protocol-options.ts'
+import type { DataTree } from '../../tree/data-tree.ts'
+import type { LifetimeAges } from '../../tree/lifetime-ages.ts'
 
 export type ReaperOptions = Pick<
   ProtocolOptions,

@@ -4,8 +4,8 @@
  * - A quorum has answered a heartbeat that was sent after the sync arrived, so this peer still leads.
  * ZooKeeper is less strict: a deposed leader may answer there (ZOOKEEPER-2136).
  */
-import type { PeerId, SessionId } from '../../../model/ids.js'
-import { isAtMost, type Zxid } from '../../../model/zxid.js'
+import type { PeerId, SessionId } from '../../../model/ids.ts'
+import { isAtMost, type Zxid } from '../../../model/zxid.ts'
 
 export interface WaitingSync {
   readonly from: PeerId

@@ -3,14 +3,14 @@
  * - A request without a context causes no effect.
  * - Each span that begins also ends: at its commit, its answer or the end of the leadership.
  */
-import type { ReplyCode } from '../../../model/errors.js'
-import type { PeerId } from '../../../model/ids.js'
-import type { ForwardedRequest } from '../../../model/messages/messages.js'
-import { isTraceable } from '../../../model/messages/request.js'
-import type { SpanBegan, SpanEnded, SpanResult } from '../../../model/messages/span-events.js'
-import type { Proposal, Txn } from '../../../model/messages/txn.js'
-import type { Zxid } from '../../../model/zxid.js'
-import type { Now } from '../../input.js'
+import type { ReplyCode } from '../../../model/errors.ts'
+import type { PeerId } from '../../../model/ids.ts'
+import type { ForwardedRequest } from '../../../model/messages/messages.ts'
+import { isTraceable } from '../../../model/messages/request.ts'
+import type { SpanBegan, SpanEnded, SpanResult } from '../../../model/messages/span-events.ts'
+import type { Proposal, Txn } from '../../../model/messages/txn.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import type { Now } from '../../input.ts'
 
 interface SpanDependencies {
   readonly self: PeerId

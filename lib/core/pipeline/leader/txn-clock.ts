@@ -8,7 +8,7 @@
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
  * Leases and sessions never use the wall clock.
  */
-import type { Now } from '../../input.js'
+import type { Now } from '../../input.ts'
 
 /** @internal */
 export const AHEAD_MS = 3_600_000

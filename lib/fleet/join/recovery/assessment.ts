@@ -5,15 +5,15 @@
  * - The token names the ensemble, that directory, its epoch and its last zxid. A new leader or a write changes it.
  */
 
-import { voterSetsOf } from '../../../core/quorum/member-lists.js'
-import { quorumInEach } from '../../../core/quorum/quorum.js'
-import type { MemberState } from '../../../host/contracts/join-messages.js'
-import type { Copy, Loss } from '../../../host/contracts/loss.js'
-import { entriesIn } from '../../../host/links/known-members.js'
-import { CRC_START, crcText, crcValue } from '../../../model/crc32.js'
-import { namedIds, type PeerId } from '../../../model/ids.js'
-import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import { compareZxid, formatZxid } from '../../../model/zxid.js'
+import { voterSetsOf } from '../../../core/quorum/member-lists.ts'
+import { quorumInEach } from '../../../core/quorum/quorum.ts'
+import type { MemberState } from '../../../host/contracts/join-messages.ts'
+import type { Copy, Loss } from '../../../host/contracts/loss.ts'
+import { entriesIn } from '../../../host/links/known-members.ts'
+import { CRC_START, crcText, crcValue } from '../../../model/crc32.ts'
+import { namedIds, type PeerId } from '../../../model/ids.ts'
+import { bootstrapIdOf } from '../../../model/members/lineage.ts'
+import { compareZxid, formatZxid } from '../../../model/zxid.ts'
 
 export type Survivor = MemberState & { readonly copy: Copy }
 

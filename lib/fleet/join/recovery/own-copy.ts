@@ -1,11 +1,11 @@
 /** What a running member reports about its own data. */
-import type { Replica } from '../../../core/replica.js'
-import { SYSTEM_PATHS, systemZnode } from '../../../core/tree/stored-znode.js'
-import type { FleetHost } from '../../../host/contracts/fleet-host.js'
-import type { PeerDescription } from '../../../host/contracts/join-messages.js'
-import type { Copy } from '../../../host/contracts/loss.js'
-import { succeeds } from '../../../model/members/lineage.js'
-import { compareLists, type DynamicConfig } from '../../../model/members/member-list.js'
+import type { Replica } from '../../../core/replica.ts'
+import { SYSTEM_PATHS, systemZnode } from '../../../core/tree/stored-znode.ts'
+import type { FleetHost } from '../../../host/contracts/fleet-host.ts'
+import type { PeerDescription } from '../../../host/contracts/join-messages.ts'
+import type { Copy } from '../../../host/contracts/loss.ts'
+import { succeeds } from '../../../model/members/lineage.ts'
+import { compareLists, type DynamicConfig } from '../../../model/members/member-list.ts'
 
 /** @param committed the newest committed list that the member knows */
 export function copyOf(core: FleetHost['core'], self: PeerDescription, committed: DynamicConfig): Copy {

@@ -1,10 +1,10 @@
 /** The first list of a recovered ensemble: one voter, and as standbys the members that keep their ids. */
 
-import { withOnlyVoter } from '../../../model/members/changed-members.js'
-import type { Member } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../model/members/lineage.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { zxid } from '../../../model/zxid.js'
+import { withOnlyVoter } from '../../../model/members/changed-members.ts'
+import type { Member } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import { zxid } from '../../../model/zxid.ts'
 
 interface Recovered {
   readonly recoveryId: string

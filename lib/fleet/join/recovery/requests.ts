@@ -1,8 +1,8 @@
 /** The requests of a recovery that members, joining peers and the command `vivarium recover` share. */
 
-import { type JoinResponse, type MemberState, type SendRequest, whyNot } from '../../../host/contracts/join-messages.js'
-import { isToken } from '../../../host/contracts/loss.js'
-import type { Requester } from '../peer-query.js'
+import { type JoinResponse, type MemberState, type SendRequest, whyNot } from '../../../host/contracts/join-messages.ts'
+import { isToken } from '../../../host/contracts/loss.ts'
+import type { Requester } from '../peer-query.ts'
 
 /** Asks the member at `address` about the loss. If `token` names it, passes the consent to the best copy. */
 export async function requestRecovery(

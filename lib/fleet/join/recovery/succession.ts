@@ -4,16 +4,16 @@
  * - Any other old member fails. Its next start sets its data aside.
  */
 
-import { type JoinResponse, type MemberState, refused } from '../../../host/contracts/join-messages.js'
-import { votersOf } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdOf, recoveriesOf, succeeds, zxidIn } from '../../../model/members/lineage.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { RateLimit } from '../../../model/rate-limit.js'
-import { isAtMost, sameZxid } from '../../../model/zxid.js'
-import type { MemberContext } from '../context.js'
-import { entryOf } from '../entries.js'
-import type { Found } from '../peer-query.js'
-import { isUnused } from './own-copy.js'
+import { type JoinResponse, type MemberState, refused } from '../../../host/contracts/join-messages.ts'
+import { votersOf } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdOf, recoveriesOf, succeeds, zxidIn } from '../../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import { RateLimit } from '../../../model/rate-limit.ts'
+import { isAtMost, sameZxid } from '../../../model/zxid.ts'
+import type { MemberContext } from '../context.ts'
+import { entryOf } from '../entries.ts'
+import type { Found } from '../peer-query.ts'
+import { isUnused } from './own-copy.ts'
 
 const WARN_EVERY_MS = 60_000
 

@@ -4,20 +4,20 @@
  * - The list that the leader has adopted records the decision. After a crash the restored peer finds it there.
  */
 
-import { applyTxn } from '../../../core/operations/apply-txn.js'
-import { Replica } from '../../../core/replica.js'
-import { installTree } from '../../../host/backup/restored-tree.js'
-import { type MemberConfig, type MemberState, whyNot } from '../../../host/contracts/join-messages.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { epochAfter } from '../../../model/fence.js'
-import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
-import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
-import type { Storage } from '../../../storage/storage.js'
-import type { EarlierData, JoiningContext } from '../context.js'
-import { entryFor } from '../entries.js'
-import { type Found, membersAt } from '../peer-query.js'
-import { recoveredList } from './recovered-list.js'
+import { applyTxn } from '../../../core/operations/apply-txn.ts'
+import { Replica } from '../../../core/replica.ts'
+import { installTree } from '../../../host/backup/restored-tree.ts'
+import { type MemberConfig, type MemberState, whyNot } from '../../../host/contracts/join-messages.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { epochAfter } from '../../../model/fence.ts'
+import { blockingCause, type HealthCause } from '../../../model/health-causes.ts'
+import { bootstrapIdOf } from '../../../model/members/lineage.ts'
+import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.ts'
+import type { Storage } from '../../../storage/storage.ts'
+import type { EarlierData, JoiningContext } from '../context.ts'
+import { entryFor } from '../entries.ts'
+import { type Found, membersAt } from '../peer-query.ts'
+import { recoveredList } from './recovered-list.ts'
 
 /**
  * Resolves with the id and member list of the restored peer, or with the reason to wait.

@@ -5,11 +5,11 @@
  * - The objects hold nothing but nonces. They are not encrypted, so no change of the secret affects them.
  * - A full store keeps only one of the objects. A comparison whose nonce is deleted has no result.
  */
-import type { Random } from '../../../model/random.js'
-import type { Clock } from '../../../platform/clock.js'
-import { isLackOfRoom } from '../../../store/room/lack-of-room.js'
-import type { Store } from '../../../store/store.js'
-import { callStore } from '../../../store/store-call.js'
+import type { Random } from '../../../model/random.ts'
+import type { Clock } from '../../../platform/clock.ts'
+import { isLackOfRoom } from '../../../store/room/lack-of-room.ts'
+import type { Store } from '../../../store/store.ts'
+import { callStore } from '../../../store/store-call.ts'
 
 /** Some buckets take one write a second for each object. */
 const OBJECTS = 4

@@ -4,19 +4,19 @@
  * A member with another store counts as one without a store: the record is retired while it is listed.
  */
 
-import type { PeerDescription, StoreAnswer } from '../../../host/contracts/join-messages.js'
-import { type HealthCause, warningCause } from '../../../model/health-causes.js'
-import { MAX_PEER_ID } from '../../../model/ids.js'
-import type { Member } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { within } from '../../../platform/waits.js'
-import { named } from '../../join/initial-voters.js'
-import { waitingCause } from '../fleet-store.js'
-import { StoreTask } from '../store-task.js'
-import { ONE_STORE } from './entry-check.js'
-import { rememberStore } from './remembered-store.js'
-import { type Comparison, compareStores, isInDoubtAfter, isSame, votersWithStore } from './same-store.js'
+import type { PeerDescription, StoreAnswer } from '../../../host/contracts/join-messages.ts'
+import { type HealthCause, warningCause } from '../../../model/health-causes.ts'
+import { MAX_PEER_ID } from '../../../model/ids.ts'
+import type { Member } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdOf } from '../../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import { within } from '../../../platform/waits.ts'
+import { named } from '../../join/initial-voters.ts'
+import { waitingCause } from '../fleet-store.ts'
+import { StoreTask } from '../store-task.ts'
+import { ONE_STORE } from './entry-check.ts'
+import { rememberStore } from './remembered-store.ts'
+import { type Comparison, compareStores, isInDoubtAfter, isSame, votersWithStore } from './same-store.ts'
 
 /** A fleet of any size makes about one write in this time. */
 const COMPARE_MS = 10_000

@@ -2,9 +2,9 @@
  * Tries each kind of request that a backup needs, and changes no data. A store may refuse only writes, only new
  * objects, only large ones or only one name, so a read would not tell.
  */
-import type { Clock } from '../../../platform/clock.js'
-import type { Store } from '../../../store/store.js'
-import { callStore } from '../../../store/store-call.js'
+import type { Clock } from '../../../platform/clock.ts'
+import type { Store } from '../../../store/store.ts'
+import { callStore } from '../../../store/store-call.ts'
 
 /** It stands for the parts of a backup, and exists only during a test. */
 const PART = 'backup-test'

@@ -5,14 +5,14 @@
  * - The member's own test must fail before and after each success of a voter. The end of an outage does not fit that.
  * - A member begins no test while its work with the store succeeds, unless its last test of the record has failed.
  */
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { Member } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import { backOff, within } from '../../../platform/waits.js'
-import type { BackupKeeper } from '../backup-keeper.js'
-import { votersWithStore } from '../comparison/same-store.js'
-import { relationOf } from '../record.js'
-import { type StoreContext, StoreTask } from '../store-task.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { Member } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdOf } from '../../../model/members/lineage.ts'
+import { backOff, within } from '../../../platform/waits.ts'
+import type { BackupKeeper } from '../backup-keeper.ts'
+import { votersWithStore } from '../comparison/same-store.ts'
+import { relationOf } from '../record.ts'
+import { type StoreContext, StoreTask } from '../store-task.ts'
 
 /** A call that hangs causes no event, so the leader looks at this interval. */
 const CHECK_MS = 1000

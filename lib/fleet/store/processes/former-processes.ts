@@ -3,9 +3,9 @@
  * A member that was removed while it ran may return, and get a lease before the record has it again. So a process stays
  * until it reports the end of its leases, its end is proven, or the platform has missed it for a session timeout.
  */
-import { entriesIn } from '../../../host/links/known-members.js'
-import { type FleetRecord, partsOf } from '../record.js'
-import type { StoreContext } from '../store-task.js'
+import { entriesIn } from '../../../host/links/known-members.ts'
+import { type FleetRecord, partsOf } from '../record.ts'
+import type { StoreContext } from '../store-task.ts'
 
 export class FormerProcesses {
   readonly #context: StoreContext

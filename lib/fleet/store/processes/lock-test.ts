@@ -6,18 +6,18 @@
  * - Before a restore, a peer tests the voters that answer.
  * - The record names both processes of a failed test. While it has one of them, no free lock is a proof.
  */
-import type { JoinResponse } from '../../../host/contracts/join-messages.js'
-import { addressState } from '../../../host/process-end.js'
-import { blockingCause, type HealthCause, warningCause } from '../../../model/health-causes.js'
-import type { Member } from '../../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { JOIN_REQUEST_MS, RECORD_READ_MS } from '../../../model/timing.js'
-import { within } from '../../../platform/waits.js'
-import type { FleetView } from '../../join/context.js'
-import type { Requester } from '../../join/peer-query.js'
-import type { FleetStore } from '../fleet-store.js'
-import { type FleetRecord, processIn } from '../record.js'
-import { StoreTask } from '../store-task.js'
+import type { JoinResponse } from '../../../host/contracts/join-messages.ts'
+import { addressState } from '../../../host/process-end.ts'
+import { blockingCause, type HealthCause, warningCause } from '../../../model/health-causes.ts'
+import type { Member } from '../../../model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import { JOIN_REQUEST_MS, RECORD_READ_MS } from '../../../model/timing.ts'
+import { within } from '../../../platform/waits.ts'
+import type { FleetView } from '../../join/context.ts'
+import type { Requester } from '../../join/peer-query.ts'
+import type { FleetStore } from '../fleet-store.ts'
+import { type FleetRecord, processIn } from '../record.ts'
+import { StoreTask } from '../store-task.ts'
 
 /** The time that a voter gets between its id and its first answer as a member. */
 const OPENING_MS = 10_000

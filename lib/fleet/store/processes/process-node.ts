@@ -1,8 +1,8 @@
 /** Asks the platform for the node of a process. The answer is optional, so no failure stops a start or a recovery. */
-import { isLine } from '../../../model/members/ensemble-config.js'
-import type { Logger } from '../../../platform/logger.js'
-import type { Store } from '../../../store/store.js'
-import { partsOf } from '../record.js'
+import { isLine } from '../../../model/members/ensemble-config.ts'
+import type { Logger } from '../../../platform/logger.ts'
+import type { Store } from '../../../store/store.ts'
+import { partsOf } from '../record.ts'
 
 /** @param process its name in the record */
 export async function nodeOf(

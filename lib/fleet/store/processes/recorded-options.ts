@@ -2,9 +2,9 @@
  * The safe values of the members' options that a leader writes into the record, for restores and later leaders.
  * A new leader keeps those of the record for a minute, in which the other members link or restart.
  */
-import { OPTIONS_KEPT_MS } from '../../../host/members/member-options.js'
-import type { FleetRecord } from '../record.js'
-import type { StoreContext } from '../store-task.js'
+import { OPTIONS_KEPT_MS } from '../../../host/members/member-options.ts'
+import type { FleetRecord } from '../record.ts'
+import type { StoreContext } from '../store-task.ts'
 
 export type RecordedOptions = Pick<FleetRecord, 'sessionMs' | 'keepsCopies' | 'replaceAfterMs'> & {
   readonly hasClientPort: boolean

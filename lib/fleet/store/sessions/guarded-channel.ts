@@ -5,12 +5,12 @@
  *   held back, also those to pings, so the client gives up within its timeout.
  * - Its next attachment waits before it reaches the core. So the session expires, and others get its locks.
  */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../client/channel/channel.js'
-import { STORE_REFUSAL } from '../../../model/messages/response.js'
-import { later } from '../../../model/zxid.js'
-import type { Logger } from '../../../platform/logger.js'
-import type { OutsideClient, OutsideSessions } from './outside-sessions.js'
-import { RequestGate } from './request-gate.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../client/channel/channel.ts'
+import { STORE_REFUSAL } from '../../../model/messages/response.ts'
+import { later } from '../../../model/zxid.ts'
+import type { Logger } from '../../../platform/logger.ts'
+import type { OutsideClient, OutsideSessions } from './outside-sessions.ts'
+import { RequestGate } from './request-gate.ts'
 
 interface Guard {
   readonly sessions: Pick<OutsideSessions, 'mayAnswer' | 'mayCreate' | 'timeoutOf' | 'detached' | 'hasFailed'>

@@ -1,8 +1,8 @@
 /** Which sessions stay in the record. The leader and the member that has written an entry apply the same rule. */
 
-import type { SteppedCore } from '../../../host/stepped-core.js'
-import { isAfter, type Zxid } from '../../../model/zxid.js'
-import type { FleetRecord, RecordedSession } from '../record.js'
+import type { SteppedCore } from '../../../host/stepped-core.ts'
+import { isAfter, type Zxid } from '../../../model/zxid.ts'
+import type { FleetRecord, RecordedSession } from '../record.ts'
 
 export interface SessionFacts {
   readonly applied: Zxid

@@ -4,8 +4,8 @@
  * - After that wait the create is refused with THROTTLED_OP, which the recipes of every release retry.
  * - If the store is only slow, the wait is that of the requests behind the create. Alone, it may wait twice as long.
  */
-import type { ClientRequest, MultiStep } from '../../../model/messages/request.js'
-import type { ClientClock } from '../../../platform/clock.js'
+import type { ClientRequest, MultiStep } from '../../../model/messages/request.ts'
+import type { ClientClock } from '../../../platform/clock.ts'
 
 /** Clients ping after up to a third of their session timeout, and allow at least another third for the answer. */
 const WAIT_SHARE = 1 / 4

@@ -3,8 +3,8 @@
  * Only a base tells them exactly. Since the last one, they have changed by at most the tree's own bytes, and have grown
  * by at most the changes.
  */
-import type { DataTree } from '../../../core/tree/data-tree.js'
-import type { LayeredBackup } from '../../../store/stored-backups.js'
+import type { DataTree } from '../../../core/tree/data-tree.ts'
+import type { LayeredBackup } from '../../../store/stored-backups.ts'
 
 /** The Stat and ACL of a usual znode. */
 const ZNODE_BYTES = 48

@@ -1,11 +1,11 @@
 /** Reads the newest state in a store that is intact: the latest backup, its earlier layers, or an older backup. */
-import { readBackup } from '../../../host/backup/read-backup.js'
-import { RestoredZnodes } from '../../../host/backup/restored-tree.js'
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { type Zxid, zxidFromBigint } from '../../../model/zxid.js'
-import type { LayerBytes, StoredBackups } from '../../../store/stored-backups.js'
-import { mergeLayers } from './backup-layers.js'
-import { StoredHistory } from './stored-history.js'
+import { readBackup } from '../../../host/backup/read-backup.ts'
+import { RestoredZnodes } from '../../../host/backup/restored-tree.ts'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { type Zxid, zxidFromBigint } from '../../../model/zxid.ts'
+import type { LayerBytes, StoredBackups } from '../../../store/stored-backups.ts'
+import { mergeLayers } from './backup-layers.ts'
+import { StoredHistory } from './stored-history.ts'
 
 const DAMAGE_CODES = ['STORE_DAMAGED', 'BACKUP_DAMAGED', 'BACKUP_TRUNCATED', 'FILE_INVALID'] as const
 const NONE_INTACT =

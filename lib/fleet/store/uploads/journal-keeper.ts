@@ -5,17 +5,17 @@
  * - It leaves the room of a small or nearly full store to the backups.
  * - Release 0.12 refuses an index that names a journal. So there is none beside such a member.
  */
-import { entriesIn } from '../../../host/links/known-members.js'
-import { InvariantViolation } from '../../../model/invariant.js'
-import { later, ZERO, type Zxid } from '../../../model/zxid.js'
-import { queueMicrotask } from '../../../platform/timers.js'
-import type { Frame } from '../../../store/journal/frames.js'
-import type { JournalWriter } from '../../../store/journal/journal-writer.js'
-import type { JournalOwner } from '../../../store/journal/stored-journal.js'
-import { callStore } from '../../../store/store-call.js'
-import { readsJournal } from '../record.js'
-import type { StoreContext } from '../store-task.js'
-import type { Uploader } from './uploader.js'
+import { entriesIn } from '../../../host/links/known-members.ts'
+import { InvariantViolation } from '../../../model/invariant.ts'
+import { later, ZERO, type Zxid } from '../../../model/zxid.ts'
+import { queueMicrotask } from '../../../platform/timers.ts'
+import type { Frame } from '../../../store/journal/frames.ts'
+import type { JournalWriter } from '../../../store/journal/journal-writer.ts'
+import type { JournalOwner } from '../../../store/journal/stored-journal.ts'
+import { callStore } from '../../../store/store-call.ts'
+import { readsJournal } from '../record.ts'
+import type { StoreContext } from '../store-task.ts'
+import type { Uploader } from './uploader.ts'
 
 /** After a write has taken this long, uploads go on beside it. */
 const OVERDUE_MS = 1000

@@ -1,7 +1,7 @@
 /** The changes of a backup's layers. They stay bytes, because they can be as many as the znodes of the base. */
-import { Column } from '../../../core/table/column.js'
-import { SortedKeys } from '../../../core/table/sorted-keys.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
+import { Column } from '../../../core/table/column.ts'
+import { SortedKeys } from '../../../core/table/sorted-keys.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.ts'
 
 interface Change {
   readonly path: Buffer

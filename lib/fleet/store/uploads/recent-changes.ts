@@ -2,10 +2,10 @@
  * Keeps the changed paths of a member's replica, also while it follows. The store lags by seconds, so a new leader
  * knows what it lacks, and needs no base. One that does not, as just after a snapshot, uploads a base.
  */
-import type { Replica } from '../../../core/replica.js'
-import { isAfter, type Zxid } from '../../../model/zxid.js'
-import type { RestoredTree } from '../fleet-store.js'
-import { ChangedPaths } from './changed-paths.js'
+import type { Replica } from '../../../core/replica.ts'
+import { isAfter, type Zxid } from '../../../model/zxid.ts'
+import type { RestoredTree } from '../fleet-store.ts'
+import { ChangedPaths } from './changed-paths.ts'
 
 /** A follower calls `forgetOld` at this interval. */
 export const FORGET_MS = 5000

@@ -2,9 +2,9 @@
  * A report of a crash may be false, so the former leader may still confirm writes. A new ensemble therefore writes the
  * record, then shuts that leader out of the index, and only then reads the backup. No clock takes part in that.
  */
-import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import type { LatestBackup, StoredBackups } from '../../../store/stored-backups.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import type { LatestBackup, StoredBackups } from '../../../store/stored-backups.ts'
 
 /**
  * Resolves with the latest backup, which has every write that the former leaders have confirmed or will confirm.

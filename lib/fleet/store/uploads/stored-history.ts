@@ -3,14 +3,14 @@
  * - A base has the whole history. Changes have what they add to it, and no appendix if that is nothing.
  * - Changes may begin before the layer that they follow, since they go on during the upload of a base.
  */
-import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.js'
-import { piecesAfter, piecesOf } from '../../../model/codec/history-piece.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { coveredSince } from '../../../model/tree/history-coverage.js'
-import type { HistoryImage, ReplacedZnode } from '../../../model/tree/history-piece.js'
-import { sessionOf, type Znode } from '../../../model/tree/znode.js'
-import { isAfter, type Zxid } from '../../../model/zxid.js'
-import { UNREADABLE } from '../../../store/backup-parts.js'
+import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.ts'
+import { piecesAfter, piecesOf } from '../../../model/codec/history-piece.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { coveredSince } from '../../../model/tree/history-coverage.ts'
+import type { HistoryImage, ReplacedZnode } from '../../../model/tree/history-piece.ts'
+import { sessionOf, type Znode } from '../../../model/tree/znode.ts'
+import { isAfter, type Zxid } from '../../../model/zxid.ts'
+import { UNREADABLE } from '../../../store/backup-parts.ts'
 
 const CHUNK_BYTES = 128 * 1024
 

@@ -2,14 +2,14 @@
  * The leader's jobs beside its uploads: the checks for damage, the encryption for new secrets, and the care of copies.
  * Each runs by itself, so one that fails or hangs stops neither an upload nor another job.
  */
-import { reasonIn } from '../../../model/errors.js'
-import { type HealthCause, warningCause } from '../../../model/health-causes.js'
-import { InvariantViolation } from '../../../model/invariant.js'
-import { sameZxid, ZERO } from '../../../model/zxid.js'
-import { backOff, waitFor } from '../../../platform/waits.js'
-import { isUnreadable } from '../../../store/stored-backups.js'
-import type { StoreContext } from '../store-task.js'
-import type { Uploader } from './uploader.js'
+import { reasonIn } from '../../../model/errors.ts'
+import { type HealthCause, warningCause } from '../../../model/health-causes.ts'
+import { InvariantViolation } from '../../../model/invariant.ts'
+import { sameZxid, ZERO } from '../../../model/zxid.ts'
+import { backOff, waitFor } from '../../../platform/waits.ts'
+import { isUnreadable } from '../../../store/stored-backups.ts'
+import type { StoreContext } from '../store-task.ts'
+import type { Uploader } from './uploader.ts'
 
 /** The latest backup is read back at this interval. */
 const VERIFY_EVERY_MS = 300_000

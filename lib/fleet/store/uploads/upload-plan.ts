@@ -1,6 +1,6 @@
 /** The cheapest way to bring changes into the store, as pure functions. All sizes are compressed. */
-import { DAY_MS } from '../../../model/timing.js'
-import { bytesOf, type Layer } from '../../../store/backup-index.js'
+import { DAY_MS } from '../../../model/timing.ts'
+import { bytesOf, type Layer } from '../../../store/backup-index.ts'
 
 export interface UploadFacts {
   /** The base and the uploaded changes of the latest backup. */

@@ -1,4 +1,4 @@
 /** The entry point `vivarium/nestjs/testing`. Exports only. */
 
-export { Ensemble } from '../../../testing/open-ensemble.js'
-export { VivariumTestingModule, type VivariumTestingOptions } from './testing-module.js'
+export { Ensemble } from '../../../testing/open-ensemble.ts'
+export { VivariumTestingModule, type VivariumTestingOptions } from './testing-module.ts'

@@ -1,12 +1,12 @@
 /** Replaces `start()` with a client of a virtual ensemble. All else in `VivariumModule` is as in production. */
 import { type DynamicModule, type FactoryProvider, Module } from '@nestjs/common'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { anyValue, type Checks, checkOptions, methods } from '../../../platform/option-checks.js'
-import { SHUTDOWN, Shutdown } from '../../../platform/shutdown.js'
-import { checkStartOptions, clientOptionsOf, type StartOptions } from '../../../start/start-options.js'
-import type { StartedClient } from '../../../start/started-client.js'
-import { Ensemble, openEnsemble } from '../../../testing/open-ensemble.js'
-import { CoreModule, START } from '../core-module.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { anyValue, type Checks, checkOptions, methods } from '../../../platform/option-checks.ts'
+import { SHUTDOWN, Shutdown } from '../../../platform/shutdown.ts'
+import { checkStartOptions, clientOptionsOf, type StartOptions } from '../../../start/start-options.ts'
+import type { StartedClient } from '../../../start/started-client.ts'
+import { Ensemble, openEnsemble } from '../../../testing/open-ensemble.ts'
+import { CoreModule, START } from '../core-module.ts'
 
 /** The options of `VivariumTestingModule.forRoot`. */
 export interface VivariumTestingOptions {

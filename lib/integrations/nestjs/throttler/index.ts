@@ -1,3 +1,3 @@
 /** The entry point `vivarium/nestjs/throttler`. Exports only. */
 
-export { VivariumThrottlerStorage } from './throttler-storage.js'
+export { VivariumThrottlerStorage } from './throttler-storage.ts'

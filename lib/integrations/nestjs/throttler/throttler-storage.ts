@@ -3,11 +3,11 @@
  * Version 5 passes no limit, so its hits are only counted.
  */
 import type { ThrottlerStorage } from '@nestjs/throttler'
-import { refuseOldHosts } from '../../../platform/old-hosts.js'
-import type { AnyClient } from '../../../recipes/lease/znodes.js'
-import type { RateLimitStoreOptions } from '../../../recipes/rate-limiter/rate-limiter.js'
-import { RateLimiters } from '../../../recipes/rate-limiter/rate-limiters.js'
-import { LIMIT_MAX } from '../../../recipes/rate-limiter/token-record.js'
+import { refuseOldHosts } from '../../../platform/old-hosts.ts'
+import type { AnyClient } from '../../../recipes/lease/znodes.ts'
+import type { RateLimitStoreOptions } from '../../../recipes/rate-limiter/rate-limiter.ts'
+import { RateLimiters } from '../../../recipes/rate-limiter/rate-limiters.ts'
+import { LIMIT_MAX } from '../../../recipes/rate-limiter/token-record.ts'
 
 /**
  * Makes @nestjs/throttler 5 or 6 count in all processes together.

@@ -2,7 +2,7 @@
  * The JSON that the admin page's server sends to its script. Both sides are compiled against these types.
  * Times are wall-clock milliseconds. Zxids are hexadecimal text with `0x`.
  */
-import type { ConsumerRow, Verdict } from '../../../model/messages/consumers.js'
+import type { ConsumerRow, Verdict } from '../../../model/messages/consumers.ts'
 import type {
   Crash,
   InspectedQuorum,
@@ -10,7 +10,7 @@ import type {
   Inspections,
   RoleChange,
   Rows,
-} from '../../../model/messages/inspection.js'
+} from '../../../model/messages/inspection.ts'
 
 export interface Failure {
   readonly code: string

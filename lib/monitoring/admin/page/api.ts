@@ -1,8 +1,8 @@
 /** The requests of the page, all to its own origin. The token stays in this tab's session storage. */
 
-import type { Verdict } from '../../../model/messages/consumers.js'
-import type { Answers, Changed, Failure } from './answers.js'
-import type { Parameters } from './route.js'
+import type { Verdict } from '../../../model/messages/consumers.ts'
+import type { Answers, Changed, Failure } from './answers.ts'
+import type { Parameters } from './route.ts'
 
 const KEY = `vivarium token ${location.pathname}`
 

@@ -2,8 +2,8 @@
  * The children of a znode as a table, one page at a time. The server filters and paginates, so 100,000 children cost
  * the browser no more than a hundred. The arrow keys move through the rows.
  */
-import type { ChildrenView, TreeView } from './answers.js'
-import { type Content, h, update } from './dom.js'
+import type { ChildrenView, TreeView } from './answers.ts'
+import { type Content, h, update } from './dom.ts'
 import {
   badge,
   childPath,
@@ -17,7 +17,7 @@ import {
   soft,
   table,
   typed,
-} from './widgets.js'
+} from './widgets.ts'
 
 export function childrenPanel(path: string) {
   let offset: number | undefined

@@ -1,9 +1,9 @@
 /** Modal dialogs that ask before a change. One stays open while its change is in flight, and if that fails. */
-import type { Change } from './api.js'
-import { button, type Content, form, h } from './dom.js'
-import { toBase64 } from './value-forms.js'
-import { announce, soft, typed } from './widgets.js'
-import { type Write, Writer } from './writer.js'
+import type { Change } from './api.ts'
+import { button, type Content, form, h } from './dom.ts'
+import { toBase64 } from './value-forms.ts'
+import { announce, soft, typed } from './widgets.ts'
+import { type Write, Writer } from './writer.ts'
 
 /** `write.done` runs after the dialog has closed and given the focus back. */
 export function showDialog(title: Content, content: Content, write: Write): void {

@@ -1,9 +1,9 @@
 /** The elections screen: a timeline of each member's roles, and the same data as tables. */
-import type { RoleChange } from '../../../model/messages/inspection.js'
-import type { ElectionsView } from './answers.js'
-import { type Content, h, svg, update } from './dom.js'
-import type { Screen } from './route.js'
-import { badge, card, duration, heading, NONE, soft, swatch, type Tone, table, time } from './widgets.js'
+import type { RoleChange } from '../../../model/messages/inspection.ts'
+import type { ElectionsView } from './answers.ts'
+import { type Content, h, svg, update } from './dom.ts'
+import type { Screen } from './route.ts'
+import { badge, card, duration, heading, NONE, soft, swatch, type Tone, table, time } from './widgets.ts'
 
 const CHANGES_SHOWN = 50
 /** In per cent of a lane. An election of a few milliseconds stays visible. */

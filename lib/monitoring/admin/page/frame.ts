@@ -1,7 +1,7 @@
 /** The frame around every screen: the ensemble's state, the tabs, the theme, and whether the page is live. */
-import type { EnsembleView, Failure } from './answers.js'
-import { button, form, h, replace, update } from './dom.js'
-import { announce, announcer, badge, card, failureNote, heading, soft, time, typed } from './widgets.js'
+import type { EnsembleView, Failure } from './answers.ts'
+import { button, form, h, replace, update } from './dom.ts'
+import { announce, announcer, badge, card, failureNote, heading, soft, time, typed } from './widgets.ts'
 
 const THEME_KEY = 'vivarium theme'
 /** The name of an ensemble that was given none. */

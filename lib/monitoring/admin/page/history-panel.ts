@@ -1,11 +1,11 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
-import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.js'
-import { presentValue, RETRY_MS, read } from './api.js'
-import { showDialog } from './dialog.js'
-import { action, button, type Content, h, onAction, replace, update } from './dom.js'
-import { differenceOf, linesOf } from './value-editor.js'
-import { fromBase64, textOf } from './value-forms.js'
-import { announce, badge, card, count, failureNote, soft, table, time, typed } from './widgets.js'
+import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.ts'
+import { presentValue, RETRY_MS, read } from './api.ts'
+import { showDialog } from './dialog.ts'
+import { action, button, type Content, h, onAction, replace, update } from './dom.ts'
+import { differenceOf, linesOf } from './value-editor.ts'
+import { fromBase64, textOf } from './value-forms.ts'
+import { announce, badge, card, count, failureNote, soft, table, time, typed } from './widgets.ts'
 
 const [SHOWN_FIRST, SHOWN_MAX] = [10, 10_000]
 

@@ -1,9 +1,9 @@
 /** A screen with a filter and lists, and those of sessions and watches. A session id in the filter selects it. */
 
-import type { InspectedSession, OwnedPath, PathRows, Rows } from '../../../model/messages/inspection.js'
-import type { Answers } from './answers.js'
-import { type Content, h, update } from './dom.js'
-import { currentRoute, hrefOf, type Screen } from './route.js'
+import type { InspectedSession, OwnedPath, PathRows, Rows } from '../../../model/messages/inspection.ts'
+import type { Answers } from './answers.ts'
+import { type Content, h, update } from './dom.ts'
+import { currentRoute, hrefOf, type Screen } from './route.ts'
 import {
   badge,
   card,
@@ -19,7 +19,7 @@ import {
   soft,
   table,
   typed,
-} from './widgets.js'
+} from './widgets.ts'
 
 /** A screen with a heading, a filter, and a part for each of its views. */
 export function listScreen(title: string, filter: string, parts: Parts): Screen {

@@ -3,20 +3,20 @@
  * A paused or hidden page holds no stream, since a browser has only six connections for one server.
  */
 
-import type { InspectedWork } from '../../../model/messages/inspection.js'
-import type { Failure } from './answers.js'
-import { hasToken, keepToken, listen, takeTokenFromLink } from './api.js'
-import { electionsScreen } from './elections-screen.js'
-import { Frame, showSignIn } from './frame.js'
-import { sessionsScreen, watchesScreen } from './list-screen.js'
-import { overviewScreen } from './overview-screen.js'
-import { queuesScreen } from './queue-screens.js'
-import { limitsScreen, locksScreen, schedulesScreen, servicesScreen } from './recipe-screens.js'
-import { currentRoute, hrefOf, type Screen, type Update } from './route.js'
-import { settingsScreen } from './settings-screen.js'
-import { treeScreen } from './tree-screen.js'
-import { discardDrafts } from './value-panel.js'
-import { refreshTimes } from './widgets.js'
+import type { InspectedWork } from '../../../model/messages/inspection.ts'
+import type { Failure } from './answers.ts'
+import { hasToken, keepToken, listen, takeTokenFromLink } from './api.ts'
+import { electionsScreen } from './elections-screen.ts'
+import { Frame, showSignIn } from './frame.ts'
+import { sessionsScreen, watchesScreen } from './list-screen.ts'
+import { overviewScreen } from './overview-screen.ts'
+import { queuesScreen } from './queue-screens.ts'
+import { limitsScreen, locksScreen, schedulesScreen, servicesScreen } from './recipe-screens.ts'
+import { currentRoute, hrefOf, type Screen, type Update } from './route.ts'
+import { settingsScreen } from './settings-screen.ts'
+import { treeScreen } from './tree-screen.ts'
+import { discardDrafts } from './value-panel.ts'
+import { refreshTimes } from './widgets.ts'
 
 const screens = new Map<string, readonly [title: string, make: () => Screen]>([
   ['members', ['Overview', overviewScreen]],

@@ -1,7 +1,7 @@
 /** The pictures of the overview: members with their links, and the last minutes of writes and latency. */
-import type { ActivityStep, ActivityView, MemberView } from './answers.js'
-import { type Content, h, svg } from './dom.js'
-import { card, count, duration, NONE, soft, swatch, type Tone } from './widgets.js'
+import type { ActivityStep, ActivityView, MemberView } from './answers.ts'
+import { type Content, h, svg } from './dom.ts'
+import { card, count, duration, NONE, soft, swatch, type Tone } from './widgets.ts'
 
 const looks = new Map<string, readonly [Tone, string]>([
   ['leader', ['good', 'leader']],

@@ -1,10 +1,10 @@
 /** The overview: whether all is well, what one more failure would do, and the same facts about each member. */
 
-import type { InspectedWork, WorkProblem } from '../../../model/messages/inspection.js'
-import type { CrashView, EnsembleView, MemberView, Problem } from './answers.js'
-import { type Content, h, update } from './dom.js'
-import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.js'
-import { hrefOf, type Screen } from './route.js'
+import type { InspectedWork, WorkProblem } from '../../../model/messages/inspection.ts'
+import type { CrashView, EnsembleView, MemberView, Problem } from './answers.ts'
+import { type Content, h, update } from './dom.ts'
+import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.ts'
+import { hrefOf, type Screen } from './route.ts'
 import {
   badge,
   card,
@@ -20,7 +20,7 @@ import {
   type Tone,
   time,
   typed,
-} from './widgets.js'
+} from './widgets.ts'
 
 export function overviewScreen(): Screen {
   const [verdict, members] = [h('div', { class: 'stack' }, soft('Asking the members…')), h('div', { class: 'members' })]

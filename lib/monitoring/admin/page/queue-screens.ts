@@ -1,11 +1,11 @@
 /** The queues with their depth and their controls, and the dead letters of one queue. */
-import type { LettersView, LetterView, QueueView } from './answers.js'
-import type { Change } from './api.js'
-import { showDialog } from './dialog.js'
-import { action, button, type Content, h, onAction, replace, update } from './dom.js'
-import { listScreen } from './list-screen.js'
-import { found } from './recipe-screens.js'
-import { currentRoute, hrefOf, type Screen } from './route.js'
+import type { LettersView, LetterView, QueueView } from './answers.ts'
+import type { Change } from './api.ts'
+import { showDialog } from './dialog.ts'
+import { action, button, type Content, h, onAction, replace, update } from './dom.ts'
+import { listScreen } from './list-screen.ts'
+import { found } from './recipe-screens.ts'
+import { currentRoute, hrefOf, type Screen } from './route.ts'
 import {
   announce,
   badge,
@@ -20,8 +20,8 @@ import {
   soft,
   table,
   typed,
-} from './widgets.js'
-import { type Write, Writer } from './writer.js'
+} from './widgets.ts'
+import { type Write, Writer } from './writer.ts'
 
 export function queuesScreen(): Screen {
   const path = currentRoute().query.get('path')

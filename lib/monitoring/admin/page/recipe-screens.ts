@@ -1,9 +1,9 @@
 /** The screens of services, leaders and locks, schedules and rate limits. Each row links to its znode. */
-import type { Rows } from '../../../model/messages/inspection.js'
-import type { Answers, Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.js'
-import { type Content, h, svg, update } from './dom.js'
-import { listScreen } from './list-screen.js'
-import { currentRoute, hrefOf, type Screen } from './route.js'
+import type { Rows } from '../../../model/messages/inspection.ts'
+import type { Answers, Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.ts'
+import { type Content, h, svg, update } from './dom.ts'
+import { listScreen } from './list-screen.ts'
+import { currentRoute, hrefOf, type Screen } from './route.ts'
 import {
   badge,
   card,
@@ -20,7 +20,7 @@ import {
   table,
   time,
   typed,
-} from './widgets.js'
+} from './widgets.ts'
 
 const FILTER = 'Filter by path'
 

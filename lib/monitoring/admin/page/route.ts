@@ -1,5 +1,5 @@
 /** The route is the fragment of the URL, such as `#/tree?path=%2Fconfig`, so links and the Back button work. */
-import type { Answers, Failure } from './answers.js'
+import type { Answers, Failure } from './answers.ts'
 
 export type Parameters = Readonly<Record<string, string>>
 

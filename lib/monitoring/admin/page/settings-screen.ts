@@ -1,11 +1,11 @@
 /** The instances that follow each path as settings, flags or a mirror, and what they make of it. */
-import type { ConsumerRow, SettingKey } from '../../../model/messages/consumers.js'
-import type { Answers } from './answers.js'
-import { showFirstValueDialog } from './dialog.js'
-import { action, type Content, h, onAction } from './dom.js'
-import { listScreen } from './list-screen.js'
-import type { Screen } from './route.js'
-import { badge, card, NONE, pathLink, remainder, soft, type Tone, table, typed } from './widgets.js'
+import type { ConsumerRow, SettingKey } from '../../../model/messages/consumers.ts'
+import type { Answers } from './answers.ts'
+import { showFirstValueDialog } from './dialog.ts'
+import { action, type Content, h, onAction } from './dom.ts'
+import { listScreen } from './list-screen.ts'
+import type { Screen } from './route.ts'
+import { badge, card, NONE, pathLink, remainder, soft, type Tone, table, typed } from './widgets.ts'
 
 const HEADINGS = ['Service', 'Instance', 'Release', 'Version', 'State', 'Notes']
 const tones: Record<ConsumerRow['state'], Tone> = {

@@ -4,10 +4,10 @@
  * - There is one outline for the page's lifetime, so it keeps its branches and its scroll position.
  * - The server sends one page of children for each open branch, so a large branch costs the browser no more.
  */
-import type { BranchRow, BranchView, OpenBranch } from './answers.js'
-import { type Content, h, update } from './dom.js'
-import { hrefOf } from './route.js'
-import { childPath, count, parentPath, typed } from './widgets.js'
+import type { BranchRow, BranchView, OpenBranch } from './answers.ts'
+import { type Content, h, update } from './dom.ts'
+import { hrefOf } from './route.ts'
+import { childPath, count, parentPath, typed } from './widgets.ts'
 
 /** Past these limits the branch that was opened first closes. The branches travel in a URL. */
 const OPEN_MAX = 40

@@ -1,15 +1,15 @@
 /** The tree at the left, and at the right the selected znode: its value, history, children, lock and stat. */
-import type { Failure, TreeView } from './answers.js'
-import { read } from './api.js'
-import { childrenPanel } from './children-panel.js'
-import { showDialog, showFirstValueDialog, showNewZnodeDialog } from './dialog.js'
-import { button, type Content, form, h, replace, update } from './dom.js'
-import { HistoryPanel } from './history-panel.js'
-import { clientOf } from './list-screen.js'
-import { lockCard } from './recipe-screens.js'
-import { hrefOf, type Screen } from './route.js'
-import { TreeOutline } from './tree-outline.js'
-import { ValuePanel } from './value-panel.js'
+import type { Failure, TreeView } from './answers.ts'
+import { read } from './api.ts'
+import { childrenPanel } from './children-panel.ts'
+import { showDialog, showFirstValueDialog, showNewZnodeDialog } from './dialog.ts'
+import { button, type Content, form, h, replace, update } from './dom.ts'
+import { HistoryPanel } from './history-panel.ts'
+import { clientOf } from './list-screen.ts'
+import { lockCard } from './recipe-screens.ts'
+import { hrefOf, type Screen } from './route.ts'
+import { TreeOutline } from './tree-outline.ts'
+import { ValuePanel } from './value-panel.ts'
 import {
   announce,
   card,
@@ -23,8 +23,8 @@ import {
   size,
   time,
   typed,
-} from './widgets.js'
-import { showWarning } from './writer.js'
+} from './widgets.ts'
+import { showWarning } from './writer.ts'
 
 /** @param reconnect called when the parameters have changed. */
 export function treeScreen(reconnect: () => void): Screen {

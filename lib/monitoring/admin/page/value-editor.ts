@@ -6,13 +6,13 @@
  * - After a save without an answer, the next review reads the znode. The editor's own write is no conflict.
  * - The review already asks the instances, so the operator sees their objections beside the difference.
  */
-import type { Failure, ValueView } from './answers.js'
-import { type Change, presentValue } from './api.js'
-import { button, type Content, h, replace } from './dom.js'
-import { difference } from './line-difference.js'
-import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.js'
-import { count, failureNote, note, parentPath, soft, typed } from './widgets.js'
-import { Writer } from './writer.js'
+import type { Failure, ValueView } from './answers.ts'
+import { type Change, presentValue } from './api.ts'
+import { button, type Content, h, replace } from './dom.ts'
+import { difference } from './line-difference.ts'
+import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.ts'
+import { count, failureNote, note, parentPath, soft, typed } from './widgets.ts'
+import { Writer } from './writer.ts'
 
 const LINES_SHOWN_MAX = 5000
 

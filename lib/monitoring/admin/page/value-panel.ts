@@ -2,12 +2,12 @@
  * The value of a znode as JSON, text, CBOR or hex. It follows the znode, except while it is being edited.
  * A panel with a draft is kept, so the draft is still there after a visit to another screen.
  */
-import type { Failure, ValueView } from './answers.js'
-import { RETRY_MS, read } from './api.js'
-import { button, type Content, h, replace, update } from './dom.js'
-import { ValueEditor } from './value-editor.js'
-import { FORMS, type Form, formsOf, fromBase64, hexDump, laidOut, textOf } from './value-forms.js'
-import { announce, card, failureNote, note, size, soft } from './widgets.js'
+import type { Failure, ValueView } from './answers.ts'
+import { RETRY_MS, read } from './api.ts'
+import { button, type Content, h, replace, update } from './dom.ts'
+import { ValueEditor } from './value-editor.ts'
+import { FORMS, type Form, formsOf, fromBase64, hexDump, laidOut, textOf } from './value-forms.ts'
+import { announce, card, failureNote, note, size, soft } from './widgets.ts'
 
 const SHOWN_BYTES_MAX = 64 * 1024
 const COLOURED_TOKENS_MAX = 20_000

@@ -1,8 +1,8 @@
 /** The parts that several screens share: tables, badges, links and formatted numbers. */
-import type { Rows } from '../../../model/messages/inspection.js'
-import type { Failure, Paged } from './answers.js'
-import { button, type Content, h, update } from './dom.js'
-import { hrefOf, refine } from './route.js'
+import type { Rows } from '../../../model/messages/inspection.ts'
+import type { Failure, Paged } from './answers.ts'
+import { button, type Content, h, update } from './dom.ts'
+import { hrefOf, refine } from './route.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'plain'
 

@@ -6,11 +6,11 @@
  * - A change without an answer is sent again under the same id, for which the server gives the first outcome.
  * - The operator learns which holds: the change is made, it is made but not stored yet, it is not made, or it may be.
  */
-import type { Verdict } from '../../../model/messages/consumers.js'
-import type { Changed, Failure } from './answers.js'
-import { type Change, check, RETRY_MS, send } from './api.js'
-import { button, type Content, h, replace } from './dom.js'
-import { failureNote, note, soft, typed } from './widgets.js'
+import type { Verdict } from '../../../model/messages/consumers.ts'
+import type { Changed, Failure } from './answers.ts'
+import { type Change, check, RETRY_MS, send } from './api.ts'
+import { button, type Content, h, replace } from './dom.ts'
+import { failureNote, note, soft, typed } from './widgets.ts'
 
 const ATTEMPTS = 2
 const CONFLICTS = ['BAD_VERSION', 'NO_NODE', 'NODE_EXISTS']

@@ -1,10 +1,10 @@
 /** Finds the znode that an operator has typed. The text may end in the key of a shared map, whose name has escapes. */
-import type { Client } from '../../../client/client.js'
-import { except } from '../../../client/session/reply-error.js'
-import { nameOfKey } from '../../../client/shared/key-names.js'
-import { FILTER_LENGTH_MAX } from '../../../model/messages/inspection.js'
-import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
-import { validatePath } from '../../../model/tree/path.js'
+import type { Client } from '../../../client/client.ts'
+import { except } from '../../../client/session/reply-error.ts'
+import { nameOfKey } from '../../../client/shared/key-names.ts'
+import { FILTER_LENGTH_MAX } from '../../../model/messages/inspection.ts'
+import { PEER_PATHS } from '../../../model/messages/peer-paths.ts'
+import { validatePath } from '../../../model/tree/path.ts'
 
 /**
  * The first path that exists or has a history: the text as a path, then with ever longer ends of it as a key.

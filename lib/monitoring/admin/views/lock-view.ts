@@ -3,13 +3,13 @@
  * As in the recipes, Curator and kazoo, the first contender holds, and readers hold until the first writer.
  * The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
  */
-import { ROWS_MAX, type Rows } from '../../../model/messages/inspection.js'
-import { joinPath, nameOf, parentOf } from '../../../model/tree/path.js'
-import { busPartOf, contenderOf } from '../../../model/tree/recipe-marks.js'
-import { MEMBER, membersPath } from '../../../recipes/groups/partition-view.js'
-import type { Contender, LockView } from '../page/answers.js'
-import { readFound } from './recipe-search.js'
-import { folded, ifReadable, isBus, namesAt, statView, type TreeReads } from './tree-reads.js'
+import { ROWS_MAX, type Rows } from '../../../model/messages/inspection.ts'
+import { joinPath, nameOf, parentOf } from '../../../model/tree/path.ts'
+import { busPartOf, contenderOf } from '../../../model/tree/recipe-marks.ts'
+import { MEMBER, membersPath } from '../../../recipes/groups/partition-view.ts'
+import type { Contender, LockView } from '../page/answers.ts'
+import { readFound } from './recipe-search.ts'
+import { folded, ifReadable, isBus, namesAt, statView, type TreeReads } from './tree-reads.ts'
 
 const LOCKS_SHOWN = 100
 const SEARCHED_MAX = ROWS_MAX

@@ -7,7 +7,7 @@ import {
   type InspectedSession,
   type Inspections,
   ROWS_MAX,
-} from '../../../model/messages/inspection.js'
+} from '../../../model/messages/inspection.ts'
 
 export function mergedSessions(lists: readonly Inspections['sessions'][]): Inspections['sessions'] {
   const sessions = new Map<string, InspectedSession>()

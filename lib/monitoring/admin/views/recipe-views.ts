@@ -1,16 +1,16 @@
 /** The recipes as the admin page shows them, read with the code of each recipe. Locks are in lock-view.ts. */
 
-import { op } from '../../../client/calls/transaction.js'
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
-import type { Rows } from '../../../model/messages/inspection.js'
-import { queueFigures } from '../../../model/tree/background-work.js'
-import { joinPath } from '../../../model/tree/path.js'
-import { busPartOf } from '../../../model/tree/recipe-marks.js'
-import { memberOf } from '../../../recipes/groups/group.js'
-import { deliveriesOf, QueueLayout } from '../../../recipes/queue/queue-layout.js'
-import { countAt, spentIn, TOKENS, tokenRecord } from '../../../recipes/rate-limiter/token-record.js'
-import { cronTimes } from '../../../recipes/schedule/cron-times.js'
-import { readState, type SavedState } from '../../../recipes/schedule/schedule-state.js'
+import { op } from '../../../client/calls/transaction.ts'
+import { hasCode, ZooKeeperError } from '../../../model/errors.ts'
+import type { Rows } from '../../../model/messages/inspection.ts'
+import { queueFigures } from '../../../model/tree/background-work.ts'
+import { joinPath } from '../../../model/tree/path.ts'
+import { busPartOf } from '../../../model/tree/recipe-marks.ts'
+import { memberOf } from '../../../recipes/groups/group.ts'
+import { deliveriesOf, QueueLayout } from '../../../recipes/queue/queue-layout.ts'
+import { countAt, spentIn, TOKENS, tokenRecord } from '../../../recipes/rate-limiter/token-record.ts'
+import { cronTimes } from '../../../recipes/schedule/cron-times.ts'
+import { readState, type SavedState } from '../../../recipes/schedule/schedule-state.ts'
 import type {
   InstanceView,
   LettersView,
@@ -20,9 +20,9 @@ import type {
   RunView,
   ScheduleView,
   ServiceView,
-} from '../page/answers.js'
-import { lockView } from './lock-view.js'
-import { readFound } from './recipe-search.js'
+} from '../page/answers.ts'
+import { lockView } from './lock-view.ts'
+import { readFound } from './recipe-search.ts'
 import {
   ifReadable,
   isBus,
@@ -33,8 +33,8 @@ import {
   shortened,
   statView,
   type TreeReads,
-} from './tree-reads.js'
-import { contentsOfQueue } from './work-view.js'
+} from './tree-reads.ts'
+import { contentsOfQueue } from './work-view.ts'
 
 /** More than the recipes keep of an error. */
 const ERROR_LENGTH_MAX = 4000

@@ -1,8 +1,8 @@
 /** The instances that follow a path. A list that is too long keeps the rows that need attention. */
-import { listWithKeys, rowsOf } from '../../../client/calls/consumer-list.js'
-import { ROWS_MAX } from '../../../model/messages/inspection.js'
-import type { Answers } from '../page/answers.js'
-import { folded, ifReadable, type TreeReads } from './tree-reads.js'
+import { listWithKeys, rowsOf } from '../../../client/calls/consumer-list.ts'
+import { ROWS_MAX } from '../../../model/messages/inspection.ts'
+import type { Answers } from '../page/answers.ts'
+import { folded, ifReadable, type TreeReads } from './tree-reads.ts'
 
 export async function settingsView({ zk }: TreeReads, filter: string): Promise<Answers['settings']> {
   const { instances } = await listWithKeys(zk, '/')

@@ -3,17 +3,17 @@
  * The value and the unfolded branches are views of their own. The page fetches the value when `mzxid` changes.
  */
 
-import type { PastData } from '../../../client/calls/history.js'
-import { HISTORY_LIMIT_MAX } from '../../../client/channel/znode-history.js'
-import type { Client } from '../../../client/client.js'
-import { except } from '../../../client/session/reply-error.js'
-import { keyOfName } from '../../../client/shared/key-names.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { formatId } from '../../../model/ids.js'
-import type { InspectedSession } from '../../../model/messages/inspection.js'
-import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
-import { type AclEntry, Permission } from '../../../model/tree/acl.js'
-import { joinPath, nameOf } from '../../../model/tree/path.js'
+import type { PastData } from '../../../client/calls/history.ts'
+import { HISTORY_LIMIT_MAX } from '../../../client/channel/znode-history.ts'
+import type { Client } from '../../../client/client.ts'
+import { except } from '../../../client/session/reply-error.ts'
+import { keyOfName } from '../../../client/shared/key-names.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { formatId } from '../../../model/ids.ts'
+import type { InspectedSession } from '../../../model/messages/inspection.ts'
+import { PEER_PATHS } from '../../../model/messages/peer-paths.ts'
+import { type AclEntry, Permission } from '../../../model/tree/acl.ts'
+import { joinPath, nameOf } from '../../../model/tree/path.ts'
 import type {
   BranchView,
   ChildrenView,
@@ -23,9 +23,9 @@ import type {
   Paged,
   TreeView,
   ValueView,
-} from '../page/answers.js'
-import { lockView } from './lock-view.js'
-import { mergedSessions } from './merged-lists.js'
+} from '../page/answers.ts'
+import { lockView } from './lock-view.ts'
+import { mergedSessions } from './merged-lists.ts'
 import {
   type Child,
   cborText,
@@ -36,7 +36,7 @@ import {
   previewOf,
   statView,
   type TreeReads,
-} from './tree-reads.js'
+} from './tree-reads.ts'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50

@@ -1,6 +1,6 @@
 /** Queues and schedules as a client reads them. The overview uses this where no peer answers from its own tree. */
-import { formatId } from '../../../model/ids.js'
-import type { InspectedQueue, InspectedSchedule, InspectedWork } from '../../../model/messages/inspection.js'
+import { formatId } from '../../../model/ids.ts'
+import type { InspectedQueue, InspectedSchedule, InspectedWork } from '../../../model/messages/inspection.ts'
 import {
   dueTimeOf,
   endOfDelay,
@@ -10,12 +10,12 @@ import {
   queueFigures,
   runsIn,
   summarizeWork,
-} from '../../../model/tree/background-work.js'
-import { joinPath } from '../../../model/tree/path.js'
-import { QueueLayout } from '../../../recipes/queue/queue-layout.js'
-import type { QueueView } from '../page/answers.js'
-import { readFound } from './recipe-search.js'
-import { ifReadable, namesAt, type TreeReads } from './tree-reads.js'
+} from '../../../model/tree/background-work.ts'
+import { joinPath } from '../../../model/tree/path.ts'
+import { QueueLayout } from '../../../recipes/queue/queue-layout.ts'
+import type { QueueView } from '../page/answers.ts'
+import { readFound } from './recipe-search.ts'
+import { ifReadable, namesAt, type TreeReads } from './tree-reads.ts'
 
 const READ_MAX = 200
 /** The names of a longer folder may not fit into one answer. */

@@ -2,8 +2,8 @@
  * Keeps the order of a client's calls on one queue, where it decides the result. Each call takes several requests.
  * Only calls that conflict wait for each other, so a `cancel` does not hold up the puts of other keys.
  */
-import { chrootOf, internalsOf } from '../../../client/session/client-internals.js'
-import type { AnyClient } from '../../lease/znodes.js'
+import { chrootOf, internalsOf } from '../../../client/session/client-internals.ts'
+import type { AnyClient } from '../../lease/znodes.ts'
 
 /** A call is of the kinds `is`, and comes after the earlier calls of the kinds `after`. */
 export interface Conflicts {

@@ -1,14 +1,14 @@
 /** The steps of the puts that share a write. Of several puts with one key, only the last has steps. */
-import { type MultiOp, op } from '../../../client/calls/transaction.js'
-import { internalsOf } from '../../../client/session/client-internals.js'
-import { raw } from '../../../client/values/codec.js'
-import type { Acl } from '../../../model/tree/acl.js'
-import type { TimeBounds } from '../../lease/leader-time.js'
-import { answered } from '../../lease/scope.js'
-import { type AnyClient, uuid } from '../../lease/znodes.js'
-import type { QueueContext } from '../queue-context.js'
-import { addsItem, type KeyState, putSteps, readKeys } from '../queue-keys.js'
-import { delayedEntry, entryPrefix, lengthData } from '../queue-layout.js'
+import { type MultiOp, op } from '../../../client/calls/transaction.ts'
+import { internalsOf } from '../../../client/session/client-internals.ts'
+import { raw } from '../../../client/values/codec.ts'
+import type { Acl } from '../../../model/tree/acl.ts'
+import type { TimeBounds } from '../../lease/leader-time.ts'
+import { answered } from '../../lease/scope.ts'
+import { type AnyClient, uuid } from '../../lease/znodes.ts'
+import type { QueueContext } from '../queue-context.ts'
+import { addsItem, type KeyState, putSteps, readKeys } from '../queue-keys.ts'
+import { delayedEntry, entryPrefix, lengthData } from '../queue-layout.ts'
 
 export interface CheckedPutOptions {
   readonly priority: number

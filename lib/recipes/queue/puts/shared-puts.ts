@@ -7,17 +7,17 @@
  * - The writes of a backlog share their waits for the store. Each put still resolves only when the store has it.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.
  */
-import { internalsOf } from '../../../client/session/client-internals.js'
-import { type ErrorCode, hasCode } from '../../../model/errors.js'
-import { currentContext, type InContext } from '../../../platform/async-context.js'
-import { NEVER_ABORTS, onAbort } from '../../../platform/waits.js'
-import { endIfWithoutWait, inDoubt, isUnknown } from '../../lease/scope.js'
-import type { AnyClient } from '../../lease/znodes.js'
-import { batchBytesMax, GroupCommit, stepBytes } from '../batches.js'
-import type { QueueContext } from '../queue-context.js'
-import type { CheckedPutOptions, Put } from './put-steps.js'
-import { QueueWriter } from './queue-writer.js'
-import { WaitingPuts } from './waiting-puts.js'
+import { internalsOf } from '../../../client/session/client-internals.ts'
+import { type ErrorCode, hasCode } from '../../../model/errors.ts'
+import { currentContext, type InContext } from '../../../platform/async-context.ts'
+import { NEVER_ABORTS, onAbort } from '../../../platform/waits.ts'
+import { endIfWithoutWait, inDoubt, isUnknown } from '../../lease/scope.ts'
+import type { AnyClient } from '../../lease/znodes.ts'
+import { batchBytesMax, GroupCommit, stepBytes } from '../batches.ts'
+import type { QueueContext } from '../queue-context.ts'
+import type { CheckedPutOptions, Put } from './put-steps.ts'
+import { QueueWriter } from './queue-writer.ts'
+import { WaitingPuts } from './waiting-puts.ts'
 
 /** A quota does not add up the steps of a transaction, so a shared write can pass it by this many items. */
 const ITEMS_MAX_UNDER_QUOTA = 32

@@ -2,7 +2,7 @@
  * The puts that wait for a write, and the choice of the next batch.
  * Only a large put is ever overtaken, and only by a more urgent one (K7).
  */
-import type { Put } from './put-steps.js'
+import type { Put } from './put-steps.ts'
 
 /** A put is large if its values have this many bytes on average. */
 const LARGE_BYTES = 8 * 1024

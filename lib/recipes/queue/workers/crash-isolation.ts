@@ -4,13 +4,13 @@
  * - An item that must wait for another queue is skipped, and the items behind it go on.
  */
 import { filter, merge, NEVER, type Observable } from 'rxjs'
-import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.js'
-import { stateWhere } from '../../lease/scope.js'
-import { isSuspect, type Suspicion, suspicionOf } from '../delivery-record.js'
-import type { FreeItem } from '../queue-claim.js'
-import type { QueueContext } from '../queue-context.js'
-import { after, type QueueView } from '../queue-view.js'
-import type { RunningItems } from './running-items.js'
+import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.ts'
+import { stateWhere } from '../../lease/scope.ts'
+import { isSuspect, type Suspicion, suspicionOf } from '../delivery-record.ts'
+import type { FreeItem } from '../queue-claim.ts'
+import type { QueueContext } from '../queue-context.ts'
+import { after, type QueueView } from '../queue-view.ts'
+import type { RunningItems } from './running-items.ts'
 
 export class CrashIsolation {
   readonly #context: QueueContext

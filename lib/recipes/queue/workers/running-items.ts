@@ -7,8 +7,8 @@
  * - The exception is two items that were both lost as suspects. Another crash could make both dead letters.
  */
 import { Subject } from 'rxjs'
-import type { ClientInternals } from '../../../client/session/client-internals.js'
-import { runsAlone, type Suspicion } from '../delivery-record.js'
+import type { ClientInternals } from '../../../client/session/client-internals.ts'
+import { runsAlone, type Suspicion } from '../delivery-record.ts'
 
 const ALONE_MS = 60_000
 

@@ -4,11 +4,11 @@
  * - A slow handler is no silence, because its instance still answers pings.
  * - A silent instance is left out of `instances` until it sends a frame again.
  */
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { ClientClock } from '../../../platform/clock.js'
-import { encodeFrame, type Frame, Type } from '../../bus/frames.js'
-import type { Link } from '../../bus/link.js'
-import type { Protocol } from '../../bus/mesh.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { ClientClock } from '../../../platform/clock.ts'
+import { encodeFrame, type Frame, Type } from '../../bus/frames.ts'
+import type { Link } from '../../bus/link.ts'
+import type { Protocol } from '../../bus/mesh.ts'
 
 export interface CallHandlers {
   /** Returns the result or its promise. Undefined refuses the call. */

@@ -4,8 +4,8 @@
  * - A token counts for its whole window. Those of a very busy key share expiry times, and count up to 1 % longer.
  * - Counts add up, so two instances can merge theirs in any order.
  */
-import { BLOCK } from '../token-record.js'
-import { KeyTable } from './key-table.js'
+import { BLOCK } from '../token-record.ts'
+import { KeyTable } from './key-table.ts'
 
 const SLOTS = 1024
 export const KEYS_MAX = 1_000_000

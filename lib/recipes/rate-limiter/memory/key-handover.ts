@@ -1,7 +1,7 @@
 /** Sends the keys that an instance does not own to their owners. A key that cannot be sent stays. Nothing rejects. */
-import type { ClientClock } from '../../../platform/clock.js'
-import type { InstanceCalls } from './instance-calls.js'
-import { type KeyCounts, type MovedKey, slotOf } from './key-counts.js'
+import type { ClientClock } from '../../../platform/clock.ts'
+import type { InstanceCalls } from './instance-calls.ts'
+import { type KeyCounts, type MovedKey, slotOf } from './key-counts.ts'
 
 /** Keeps a message below 1 MiB, and its handling within a few ms. */
 const MOVED_BYTES_MAX = 256 * 1024

@@ -1,14 +1,14 @@
 /** The keys of a limiter with `durable: false`. It turns calls into questions for `SharedCounts`, and back. */
 import { createHash } from 'node:crypto'
-import type { ClientInternals } from '../../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { inDoubt, unlessAborted, type WaitOptions, withClientTimeout, withLimits } from '../../lease/scope.js'
-import type { RateLimitDecision } from '../key-tokens.js'
-import type { Keys, KeysOptions } from '../limited-keys.js'
-import type { Rate } from '../token-record.js'
-import { fallbackOf } from '../when-unavailable.js'
-import { KEYS_MAX, type Question } from './key-counts.js'
-import type { Outcome, SharedCounts } from './shared-counts.js'
+import type { ClientInternals } from '../../../client/session/client-internals.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { inDoubt, unlessAborted, type WaitOptions, withClientTimeout, withLimits } from '../../lease/scope.ts'
+import type { RateLimitDecision } from '../key-tokens.ts'
+import type { Keys, KeysOptions } from '../limited-keys.ts'
+import type { Rate } from '../token-record.ts'
+import { fallbackOf } from '../when-unavailable.ts'
+import { KEYS_MAX, type Question } from './key-counts.ts'
+import type { Outcome, SharedCounts } from './shared-counts.ts'
 
 /** A longer key is hashed, which bounds its memory and the size of a batch. */
 const KEY_LENGTH_MAX = 100

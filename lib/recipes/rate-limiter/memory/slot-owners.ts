@@ -2,7 +2,7 @@
  * Which instance counts a slot, as one instance sees it: the reachable one with the highest hash for that slot.
  * If an instance joins or leaves, only its own slots change their owner (rendezvous hashing).
  */
-import { hashOf } from './key-counts.js'
+import { hashOf } from './key-counts.ts'
 
 /**
  * Each instance announces its states in this order, and waits until all others know one before it goes on.

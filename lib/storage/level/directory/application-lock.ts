@@ -4,11 +4,11 @@
  * tells the next peer on the directory to leave those sessions alone (S14). It keeps no peer out.
  */
 import path from 'node:path'
-import { asStorageError } from '../leveldb/fail-stop.js'
-import { hasEntry } from './durable-file.js'
-import { type FileLock, lockFile } from './file-lock.js'
-import { inheritOwner } from './file-owner.js'
-import { locateData } from './own-directory.js'
+import { asStorageError } from '../leveldb/fail-stop.ts'
+import { hasEntry } from './durable-file.ts'
+import { type FileLock, lockFile } from './file-lock.ts'
+import { inheritOwner } from './file-owner.ts'
+import { locateData } from './own-directory.ts'
 
 const FILE = 'application'
 

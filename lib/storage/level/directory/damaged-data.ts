@@ -10,7 +10,7 @@
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, removeFile, removeFolder, renameEntry, syncDirectory, writeAtomically } from './durable-file.js'
+import { hasEntry, removeFile, removeFolder, renameEntry, syncDirectory, writeAtomically } from './durable-file.ts'
 
 const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */

@@ -7,11 +7,11 @@
  */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { levelCause } from '../leveldb/fail-stop.js'
-import { loadLevel } from '../leveldb/load-level.js'
-import type { Level } from '../leveldb/native-level.js'
-import { type FileLock, lockFile } from './file-lock.js'
-import { inheritOwner, makeFolder, restoreOwnerLater } from './file-owner.js'
+import { levelCause } from '../leveldb/fail-stop.ts'
+import { loadLevel } from '../leveldb/load-level.ts'
+import type { Level } from '../leveldb/native-level.ts'
+import { type FileLock, lockFile } from './file-lock.ts'
+import { inheritOwner, makeFolder, restoreOwnerLater } from './file-owner.ts'
 
 /** Relative to a data directory. */
 export const HELD = path.join('lock', 'held')

@@ -9,11 +9,11 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import path from 'node:path'
-import { hasApplication } from './application-lock.js'
-import { HELD } from './directory-lock.js'
-import { lockFile } from './file-lock.js'
-import { BOOT_ID, kernelHere } from './kernel-id.js'
-import { locateData } from './own-directory.js'
+import { hasApplication } from './application-lock.ts'
+import { HELD } from './directory-lock.ts'
+import { lockFile } from './file-lock.ts'
+import { BOOT_ID, kernelHere } from './kernel-id.ts'
+import { locateData } from './own-directory.ts'
 
 /** Earlier releases write only the first two fields. */
 interface Owner {

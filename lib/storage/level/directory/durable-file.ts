@@ -3,7 +3,7 @@ import { fdatasync, fsync } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { inheritOwner } from './file-owner.js'
+import { inheritOwner } from './file-owner.ts'
 
 /** What Windows answers while another descriptor has the file open, or a file below the directory. */
 const IN_USE: ReadonlySet<string | undefined> = new Set(['EPERM', 'EBUSY', 'ENOTEMPTY'])

@@ -8,9 +8,9 @@
  */
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { removeFile, renameEntry, syncDirectory, syncFile, unlessMissing, withFile } from './durable-file.js'
-import { inheritOwner } from './file-owner.js'
-import { INODE } from './own-directory.js'
+import { removeFile, renameEntry, syncDirectory, syncFile, unlessMissing, withFile } from './durable-file.ts'
+import { inheritOwner } from './file-owner.ts'
+import { INODE } from './own-directory.ts'
 
 const UNKNOWN = '0'
 

@@ -5,12 +5,12 @@
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { NoteName } from '../../storage.js'
-import { asStorageError } from '../leveldb/fail-stop.js'
-import { writeAtomically } from './durable-file.js'
-import { checksumOf } from './identity.js'
-import { locateData, ownDirectory } from './own-directory.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { NoteName } from '../../storage.ts'
+import { asStorageError } from '../leveldb/fail-stop.ts'
+import { writeAtomically } from './durable-file.ts'
+import { checksumOf } from './identity.ts'
+import { locateData, ownDirectory } from './own-directory.ts'
 
 /** Undefined if there is no such file. Rejects with DATA_CORRUPT or STORAGE_FAILED. */
 export async function readNote(dataDir: string, name: NoteName): Promise<string | undefined> {

@@ -7,11 +7,11 @@
 
 import { chmod, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { noteNames, type StorageIdentity } from '../../storage.js'
-import { syncDirectory } from './durable-file.js'
-import { makeFolder } from './file-owner.js'
-import { readIdentity } from './identity.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { noteNames, type StorageIdentity } from '../../storage.ts'
+import { syncDirectory } from './durable-file.ts'
+import { makeFolder } from './file-owner.ts'
+import { readIdentity } from './identity.ts'
 
 const PRIVATE = 0o700
 /** The subdirectory that the peer uses when `dataDir` belongs to another user. */

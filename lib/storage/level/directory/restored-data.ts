@@ -6,8 +6,8 @@
  */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, move, removeFolder } from './durable-file.js'
-import { METADATA_FILES } from './own-directory.js'
+import { hasEntry, move, removeFolder } from './durable-file.ts'
+import { METADATA_FILES } from './own-directory.ts'
 
 export const RESTORED = 'restored'
 const DATA = ['log', 'tree', 'mark', 'identity']

@@ -3,19 +3,19 @@
  * docs/internals/format.md "Znode history".
  */
 
-import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'
-import { CborWriter } from '../../../model/codec/cbor-writer.js'
-import { openEnvelope } from '../../../model/codec/checksum.js'
-import { readSession, readZxid, writeZxid } from '../../../model/codec/field-codec.js'
-import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.js'
-import { PieceWriter } from '../../../model/codec/history-piece.js'
-import { decodeZnode } from '../../../model/codec/tree-codec.js'
-import { type KeptSubtree, WHOLE_TREE } from '../../../model/tree/history-coverage.js'
-import type { HistoryPiece, PieceSummary, ReplacedZnode } from '../../../model/tree/history-piece.js'
-import { ZERO, type Zxid, zxid } from '../../../model/zxid.js'
-import type { Database, Operation, Put } from '../leveldb/database.js'
-import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
-import { type KeyRange, LABEL_KEY } from '../leveldb/keys.js'
+import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.ts'
+import { CborWriter } from '../../../model/codec/cbor-writer.ts'
+import { openEnvelope } from '../../../model/codec/checksum.ts'
+import { readSession, readZxid, writeZxid } from '../../../model/codec/field-codec.ts'
+import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.ts'
+import { PieceWriter } from '../../../model/codec/history-piece.ts'
+import { decodeZnode } from '../../../model/codec/tree-codec.ts'
+import { type KeptSubtree, WHOLE_TREE } from '../../../model/tree/history-coverage.ts'
+import type { HistoryPiece, PieceSummary, ReplacedZnode } from '../../../model/tree/history-piece.ts'
+import { ZERO, type Zxid, zxid } from '../../../model/zxid.ts'
+import type { Database, Operation, Put } from '../leveldb/database.ts'
+import { decodeWords, encodeWords } from '../leveldb/fixed-record.ts'
+import { type KeyRange, LABEL_KEY } from '../leveldb/keys.ts'
 
 const VERSION = 1
 const RANGE_KEY = Buffer.from('B')

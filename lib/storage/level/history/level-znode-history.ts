@@ -8,14 +8,14 @@
 
 import { constants, readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { crc32 } from '../../../model/codec/checksum.js'
-import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { coverageAfter, type KeptSubtree } from '../../../model/tree/history-coverage.js'
-import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../../model/tree/history-piece.js'
-import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
-import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
-import { adopted, type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
+import { crc32 } from '../../../model/codec/checksum.ts'
+import { piecesFor, statesIn } from '../../../model/codec/history-piece.ts'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { coverageAfter, type KeptSubtree } from '../../../model/tree/history-coverage.ts'
+import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../../model/tree/history-piece.ts'
+import type { ReplicaChanges } from '../../../model/tree/replica-image.ts'
+import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.ts'
+import { adopted, type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.ts'
 import {
   removeFolder,
   renameEntry,
@@ -23,11 +23,11 @@ import {
   syncFile,
   unlessMissing,
   withFile,
-} from '../directory/durable-file.js'
-import type { SizedRange } from '../leveldb/compactor.js'
-import { clearSlowly, type Database, openDatabase, writeBatch } from '../leveldb/database.js'
-import { allKeys } from '../leveldb/keys.js'
-import type { CheckpointRecord } from '../tree/checkpoint-record.js'
+} from '../directory/durable-file.ts'
+import type { SizedRange } from '../leveldb/compactor.ts'
+import { clearSlowly, type Database, openDatabase, writeBatch } from '../leveldb/database.ts'
+import { allKeys } from '../leveldb/keys.ts'
+import type { CheckpointRecord } from '../tree/checkpoint-record.ts'
 import {
   allPieces,
   coverageOperation,
@@ -40,7 +40,7 @@ import {
   readCoverage,
   readRange,
   type StoredPiece,
-} from './history-index.js'
+} from './history-index.ts'
 
 const NAME = 'history'
 const ENDING = '.states'

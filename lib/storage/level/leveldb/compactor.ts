@@ -5,9 +5,9 @@
  * - A compaction writes before it deletes, and a full disk stops LevelDB. So a slice begins only if it has space.
  * docs/internals/format.md "Compaction". Source: LevelDB db/db_impl.cc, db/version_set.cc.
  */
-import { volumeOf } from '../directory/volume-size.js'
-import { type Database, writeBatch } from './database.js'
-import { allKeys, type KeyRange, unusedKeyAfter } from './keys.js'
+import { volumeOf } from '../directory/volume-size.ts'
+import { type Database, writeBatch } from './database.ts'
+import { allKeys, type KeyRange, unusedKeyAfter } from './keys.ts'
 
 const MIB = 1024 * 1024
 /** LevelDB ends a table when it overlaps 20 MiB of the next level. A slice stays below that. */

@@ -3,8 +3,8 @@
  * The state on disk is then unknown until the store is reopened. All components of a store share one FailStop.
  * This file also turns the errors of LevelDB and the file system into ZooKeeperErrors.
  */
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { InvariantViolation } from '../../../model/invariant.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { InvariantViolation } from '../../../model/invariant.ts'
 
 export class FailStop {
   #failure: ZooKeeperError | undefined

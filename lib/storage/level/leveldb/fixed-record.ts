@@ -3,8 +3,8 @@
  * Each is a version byte, big-endian uint32 words and a CRC32, the envelope of all data on disk (codec/checksum.ts).
  * A flipped bit is DATA_CORRUPT, another version DATA_TOO_NEW.
  */
-import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.js'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
 
 export function encodeWords(version: number, words: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(wordsLength(words.length))

@@ -7,8 +7,8 @@
  * | tree/ | `I` label, `C` checkpoint, `J` number(4), chunk(4): the journal of a checkpoint, not yet applied |
  * |      | `N` generation, path: a znode. `P` generation, first path: many znodes. `S` generation, session(8) |
  */
-import type { SessionId } from '../../../model/ids.js'
-import { MAX_COUNTER, type Zxid } from '../../../model/zxid.js'
+import type { SessionId } from '../../../model/ids.ts'
+import { MAX_COUNTER, type Zxid } from '../../../model/zxid.ts'
 
 export interface KeyRange {
   readonly gte: Buffer

@@ -4,8 +4,8 @@
  * - Everything else is damage. That includes a block of zeros between records, which LevelDB ignores.
  * Source: LevelDB doc/log_format.md, db/log_reader.cc.
  */
-import { Malformed } from './byte-reader.js'
-import { maskedCrc32c, viewOf } from './crc32c.js'
+import { Malformed } from './byte-reader.ts'
+import { maskedCrc32c, viewOf } from './crc32c.ts'
 
 const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7

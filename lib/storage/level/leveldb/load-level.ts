@@ -1,7 +1,7 @@
 /** Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package. */
 import type { ClassicLevel } from 'classic-level'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { requireInstalled } from '../../../platform/installed-package.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { requireInstalled } from '../../../platform/installed-package.ts'
 
 /**
  * On Node.js, `Level` is `ClassicLevel`. The types of `level` omit the methods that a browser lacks.

@@ -3,8 +3,8 @@
  * Each state is the result of one record and all records before it.
  * Source: LevelDB db/version_edit.cc, db/version_set.cc.
  */
-import { ByteReader, Malformed } from './byte-reader.js'
-import { recordsIn } from './level-records.js'
+import { ByteReader, Malformed } from './byte-reader.ts'
+import { recordsIn } from './level-records.ts'
 
 export interface TableRecord {
   readonly number: number

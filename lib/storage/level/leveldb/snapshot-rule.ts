@@ -6,8 +6,8 @@
  * - A read of single keys runs between two writes.
  * - The calls that cannot keep the rule are refused.
  */
-import { InvariantViolation } from '../../../model/invariant.js'
-import { Level } from './native-level.js'
+import { InvariantViolation } from '../../../model/invariant.ts'
+import { Level } from './native-level.ts'
 
 /** The methods that `abstract-level` documents for subclasses. Its types omit them. */
 interface LevelImplementation extends Level<Buffer, Buffer> {

@@ -3,8 +3,8 @@
  * One table may end with the deletion of a key, while the next begins with its old value. A later compaction could
  * drop the deletion alone. A new deletion passes through all levels, so it meets the old value.
  */
-import { type Database, type Operation, writeBatch } from './database.js'
-import { currentManifest } from './table-check.js'
+import { type Database, type Operation, writeBatch } from './database.ts'
+import { currentManifest } from './table-check.ts'
 
 /** Call it before the first write. It writes nothing to a database without such a key. */
 export async function repeatSplitDeletions(database: Database): Promise<void> {

@@ -9,11 +9,11 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { syncFile, withFile } from '../directory/durable-file.js'
-import { Malformed } from './byte-reader.js'
-import { LABEL_KEY } from './keys.js'
-import { type Manifest, readManifest, type TableRecord } from './manifest.js'
-import { blankBlock, type DamagedBlock, damagedBlocks } from './table-file.js'
+import { syncFile, withFile } from '../directory/durable-file.ts'
+import { Malformed } from './byte-reader.ts'
+import { LABEL_KEY } from './keys.ts'
+import { type Manifest, readManifest, type TableRecord } from './manifest.ts'
+import { blankBlock, type DamagedBlock, damagedBlocks } from './table-file.ts'
 
 export interface DamagedFile {
   /** The path, with its directory. */

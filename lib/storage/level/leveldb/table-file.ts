@@ -5,9 +5,9 @@
  * - Each of its blocks has a correct checksum.
  * Source: LevelDB doc/table_format.md, table/format.cc.
  */
-import { ByteReader, Malformed } from './byte-reader.js'
-import { maskedCrc32c, viewOf } from './crc32c.js'
-import { uncompress } from './snappy.js'
+import { ByteReader, Malformed } from './byte-reader.ts'
+import { maskedCrc32c, viewOf } from './crc32c.ts'
+import { uncompress } from './snappy.ts'
 
 const FOOTER_BYTES = 48
 const MAGIC = [0x8b80fb57, 0xdb477524] as const

@@ -2,7 +2,7 @@
  * Limits how long work on the tree or the log runs before it yields: 4 ms by the host's clock.
  * Some callers also limit entries and bytes (tree-store.ts), but the time that these take depends on the machine.
  */
-import { setImmediate } from '../../../platform/timers.js'
+import { setImmediate } from '../../../platform/timers.ts'
 
 /** Monotonic milliseconds. */
 export type Now = () => number

@@ -10,11 +10,11 @@
  */
 import { copyFile, link, mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { hasEntry, removeFolder, renameEntry, syncDirectory } from '../directory/durable-file.js'
-import type { Manifest } from './manifest.js'
-import { currentManifest, numbered } from './table-check.js'
-import { type Entries, firstNotApplied, newestOperationIn } from './write-ahead-file.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { hasEntry, removeFolder, renameEntry, syncDirectory } from '../directory/durable-file.ts'
+import type { Manifest } from './manifest.ts'
+import { currentManifest, numbered } from './table-check.ts'
+import { type Entries, firstNotApplied, newestOperationIn } from './write-ahead-file.ts'
 
 export const BACKUP = 'write-ahead-backup'
 /** The folder before it is complete, and while it is being deleted. */

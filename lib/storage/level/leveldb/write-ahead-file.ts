@@ -5,9 +5,9 @@
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { ByteReader, Malformed } from './byte-reader.js'
-import { viewOf } from './crc32c.js'
-import { recordsIn } from './level-records.js'
+import { ByteReader, Malformed } from './byte-reader.ts'
+import { viewOf } from './crc32c.ts'
+import { recordsIn } from './level-records.ts'
 
 const HEADER_BYTES = 12
 /** The tag of a deletion is 0. */

@@ -5,8 +5,8 @@
  * - When `around` resolves, the file that the write went to has a durable name.
  * - Most writes pay nothing. The directory is listed only during a compaction, or when LevelDB's buffer may be full.
  */
-import { syncDirectory } from '../directory/durable-file.js'
-import { numberOf, writeAheadFilesOf } from './write-ahead-backup.js'
+import { syncDirectory } from '../directory/durable-file.ts'
+import { numberOf, writeAheadFilesOf } from './write-ahead-backup.ts'
 
 /** Upper limit for an entry's overhead in LevelDB's buffer: lengths, sequence number and skip-list node. */
 const ENTRY_OVERHEAD = 160

@@ -7,8 +7,8 @@
  * Source: LevelDB util/env_posix.cc, db/log_reader.cc.
  */
 import path from 'node:path'
-import { withFile } from '../directory/durable-file.js'
-import { numbered } from './table-check.js'
+import { withFile } from '../directory/durable-file.ts'
+import { numbered } from './table-check.ts'
 
 export const PADDING_BYTES = 256 * 1024
 /** Padding writes each byte twice. Larger entries would lose more by that than they gain. */

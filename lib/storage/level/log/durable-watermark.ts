@@ -9,14 +9,14 @@
  * - Each slot also has the commit point (D11), in a second record that earlier releases do not read.
  */
 import { type FileHandle, open } from 'node:fs/promises'
-import type { ZooKeeperError } from '../../../model/errors.js'
-import type { Epochs } from '../../../model/messages/log-summary.js'
-import type { Zxid } from '../../../model/zxid.js'
-import { clearTimeout, setTimeout } from '../../../platform/timers.js'
-import { syncFile, writeDurably } from '../directory/durable-file.js'
-import { dataLost } from '../leveldb/database.js'
-import type { FailStop } from '../leveldb/fail-stop.js'
-import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '../leveldb/fixed-record.js'
+import type { ZooKeeperError } from '../../../model/errors.ts'
+import type { Epochs } from '../../../model/messages/log-summary.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import { clearTimeout, setTimeout } from '../../../platform/timers.ts'
+import { syncFile, writeDurably } from '../directory/durable-file.ts'
+import { dataLost } from '../leveldb/database.ts'
+import type { FailStop } from '../leveldb/fail-stop.ts'
+import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '../leveldb/fixed-record.ts'
 
 const WATERMARK_DELAY_MS = 50
 const VERSION = 1

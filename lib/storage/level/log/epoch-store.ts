@@ -4,14 +4,14 @@
  * - The voters' record names its epoch, so a record that an earlier release left behind is ignored.
  */
 
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { isPeerId } from '../../../model/ids.js'
-import type { Voter, VoterSet } from '../../../model/members/ensemble-config.js'
-import { type Epochs, storedVoterSets, withVoterSets } from '../../../model/messages/log-summary.js'
-import { epochsError } from '../../log-validator.js'
-import { type Database, dataLost, type Operation } from '../leveldb/database.js'
-import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
-import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { isPeerId } from '../../../model/ids.ts'
+import type { Voter, VoterSet } from '../../../model/members/ensemble-config.ts'
+import { type Epochs, storedVoterSets, withVoterSets } from '../../../model/messages/log-summary.ts'
+import { epochsError } from '../../log-validator.ts'
+import { type Database, dataLost, type Operation } from '../leveldb/database.ts'
+import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.ts'
+import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.ts'
 
 const VERSION = 1
 const VOTERS_VERSION = 1

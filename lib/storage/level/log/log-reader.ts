@@ -5,14 +5,14 @@
  * - Those entries are dropped if the log was truncated or replaced meanwhile.
  * - Every entry follows the one before it. Otherwise the read fails: a reader never sees a gap.
  */
-import { recordOf } from '../../../model/codec/record.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { Proposal } from '../../../model/messages/txn.js'
-import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import type { Database } from '../leveldb/database.js'
-import { type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.js'
-import type { Slices } from '../leveldb/sliced-reads.js'
-import { readGroup } from './log-scan.js'
+import { recordOf } from '../../../model/codec/record.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { Proposal } from '../../../model/messages/txn.ts'
+import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.ts'
+import type { Database } from '../leveldb/database.ts'
+import { type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.ts'
+import type { Slices } from '../leveldb/sliced-reads.ts'
+import { readGroup } from './log-scan.ts'
 
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000

@@ -4,18 +4,18 @@
  * - Bad records from before the checkpoint only shorten the log. Txns up to the checkpoint are not decoded.
  */
 
-import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
-import { hasCode, reasonIn } from '../../../model/errors.js'
-import type { HistorySummary } from '../../../model/messages/log-summary.js'
-import type { Proposal, ProposalHeader } from '../../../model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { groupError, type LogBounds, LogValidator } from '../../log-validator.js'
-import type { LostHistory } from '../../storage.js'
-import { type Database, dataLost } from '../leveldb/database.js'
-import { type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
-import { entriesOf } from '../leveldb/sliced-reads.js'
-import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { LogSegments } from './log-segments.js'
+import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.ts'
+import { hasCode, reasonIn } from '../../../model/errors.ts'
+import type { HistorySummary } from '../../../model/messages/log-summary.ts'
+import type { Proposal, ProposalHeader } from '../../../model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.ts'
+import { groupError, type LogBounds, LogValidator } from '../../log-validator.ts'
+import type { LostHistory } from '../../storage.ts'
+import { type Database, dataLost } from '../leveldb/database.ts'
+import { type KeyRange, zxidOfGroupKey } from '../leveldb/keys.ts'
+import { entriesOf } from '../leveldb/sliced-reads.ts'
+import { type Now, TimeSlice } from '../leveldb/time-slice.ts'
+import { LogSegments } from './log-segments.ts'
 
 export interface ScannedLog {
   readonly last: Zxid

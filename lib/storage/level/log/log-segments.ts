@@ -3,9 +3,9 @@
  * Retention can then delete the oldest segments without reading them, and without an object per group.
  * Segments exist only in memory. The scan of the log rebuilds them when the store opens.
  */
-import type { ProposalHeader } from '../../../model/messages/txn.js'
-import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { type HistoryPins, mayPurge, type ResolvedRetention } from '../../log-retention.js'
+import type { ProposalHeader } from '../../../model/messages/txn.ts'
+import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.ts'
+import { type HistoryPins, mayPurge, type ResolvedRetention } from '../../log-retention.ts'
 
 const SEGMENT_BYTES = 1024 * 1024
 const SEGMENT_ENTRIES = 1000

@@ -3,8 +3,8 @@
  * Data of a later version count too, and `tooNew` names the first of them.
  * The list is plain data, so that it can pass between processes.
  */
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { levelCause } from '../leveldb/fail-stop.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { levelCause } from '../leveldb/fail-stop.ts'
 
 const NAMED_MAX = 5
 

@@ -7,18 +7,18 @@
  * docs/internals/format.md "Log".
  */
 
-import { decodeGroup } from '../../../model/codec/record.js'
-import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
-import type { Proposal } from '../../../model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { chainError, groupError, HistoryRanges } from '../../log-validator.js'
-import type { Database } from '../leveldb/database.js'
-import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
-import { eachEntry } from '../leveldb/sliced-reads.js'
-import { readEpochs } from '../log/epoch-store.js'
-import { readBase } from '../log/log-store.js'
-import type { TreePosition } from '../tree/checkpoint-record.js'
-import { type FaultList, Faults, isOfMachine } from './examination-faults.js'
+import { decodeGroup } from '../../../model/codec/record.ts'
+import type { EpochRange, Epochs } from '../../../model/messages/log-summary.ts'
+import type { Proposal } from '../../../model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.ts'
+import { chainError, groupError, HistoryRanges } from '../../log-validator.ts'
+import type { Database } from '../leveldb/database.ts'
+import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.ts'
+import { eachEntry } from '../leveldb/sliced-reads.ts'
+import { readEpochs } from '../log/epoch-store.ts'
+import { readBase } from '../log/log-store.ts'
+import type { TreePosition } from '../tree/checkpoint-record.ts'
+import { type FaultList, Faults, isOfMachine } from './examination-faults.ts'
 
 interface LogRun {
   /** `previous` of the run's first record. */

@@ -9,10 +9,10 @@
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { crc32 } from '../../../model/codec/checksum.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { hasEntry, move, removeFolder, syncDirectory, writeAtomically } from '../directory/durable-file.js'
-import { METADATA_FILES, RECOVERING } from '../directory/own-directory.js'
+import { crc32 } from '../../../model/codec/checksum.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { hasEntry, move, removeFolder, syncDirectory, writeAtomically } from '../directory/durable-file.ts'
+import { METADATA_FILES, RECOVERING } from '../directory/own-directory.ts'
 
 /** In `recovering/`: the plan, written when the new directory is complete. */
 const PLAN = 'plan'

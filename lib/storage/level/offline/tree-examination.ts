@@ -6,13 +6,13 @@
  * docs/internals/format.md "Tree store".
  */
 
-import { decodeSnapshotChunk, type SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeZnode, SharedParts } from '../../../model/codec/tree-codec.js'
-import type { SessionId } from '../../../model/ids.js'
-import type { ReplicaImage } from '../../../model/tree/replica-image.js'
-import type { SessionRecord } from '../../../model/tree/session-record.js'
-import type { Znode } from '../../../model/tree/znode.js'
-import type { Database } from '../leveldb/database.js'
+import { decodeSnapshotChunk, type SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeZnode, SharedParts } from '../../../model/codec/tree-codec.ts'
+import type { SessionId } from '../../../model/ids.ts'
+import type { ReplicaImage } from '../../../model/tree/replica-image.ts'
+import type { SessionRecord } from '../../../model/tree/session-record.ts'
+import type { Znode } from '../../../model/tree/znode.ts'
+import type { Database } from '../leveldb/database.ts'
 import {
   CHECKPOINT_KEY,
   journalKey,
@@ -24,11 +24,11 @@ import {
   sessionKey,
   sessionsOf,
   treeOutside,
-} from '../leveldb/keys.js'
-import { eachEntry } from '../leveldb/sliced-reads.js'
-import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
-import { decodeTreeEntry } from '../tree/tree-entry.js'
-import { type FaultList, Faults } from './examination-faults.js'
+} from '../leveldb/keys.ts'
+import { eachEntry } from '../leveldb/sliced-reads.ts'
+import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.ts'
+import { decodeTreeEntry } from '../tree/tree-entry.ts'
+import { type FaultList, Faults } from './examination-faults.ts'
 
 export interface TreeExamination {
   readonly checkpoint?: CheckpointRecord

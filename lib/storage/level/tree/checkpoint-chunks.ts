@@ -6,16 +6,16 @@ import {
   SnapshotChunkReader,
   SnapshotChunkWriter,
   type SnapshotEntryKind,
-} from '../../../model/codec/snapshot-chunk.js'
-import { encodeSession, encodeZnode } from '../../../model/codec/tree-codec.js'
-import type { SessionId } from '../../../model/ids.js'
-import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
-import type { Database, Operation } from '../leveldb/database.js'
-import { nodeKeyOf, sessionKey } from '../leveldb/keys.js'
-import type { TimeSlice } from '../leveldb/time-slice.js'
-import type { CheckpointRecord } from './checkpoint-record.js'
-import { isWorthPacking, LONE_BYTES, rangeAround, repacked } from './packs.js'
-import { encodeTreeEntry, type SingleNode } from './tree-entry.js'
+} from '../../../model/codec/snapshot-chunk.ts'
+import { encodeSession, encodeZnode } from '../../../model/codec/tree-codec.ts'
+import type { SessionId } from '../../../model/ids.ts'
+import type { ReplicaChanges } from '../../../model/tree/replica-image.ts'
+import type { Database, Operation } from '../leveldb/database.ts'
+import { nodeKeyOf, sessionKey } from '../leveldb/keys.ts'
+import type { TimeSlice } from '../leveldb/time-slice.ts'
+import type { CheckpointRecord } from './checkpoint-record.ts'
+import { isWorthPacking, LONE_BYTES, rangeAround, repacked } from './packs.ts'
+import { encodeTreeEntry, type SingleNode } from './tree-entry.ts'
 
 /** Limits of one slice, in entries and bytes of values, so that other work waits about 2 ms at most. */
 export const SLICE_ENTRIES = 500

@@ -2,12 +2,12 @@
  * The checkpoint record says which tree is valid. One synced batch replaces it, so a checkpoint or a received snapshot
  * becomes visible all at once. docs/internals/format.md "Tree store", "Snapshot switch".
  */
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { Zxid } from '../../../model/zxid.js'
-import type { SnapshotHeader } from '../../storage.js'
-import type { Operation } from '../leveldb/database.js'
-import { decodeWords, encodeWords, fromTwoWords, twoWords } from '../leveldb/fixed-record.js'
-import { CHECKPOINT_KEY } from '../leveldb/keys.js'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import type { SnapshotHeader } from '../../storage.ts'
+import type { Operation } from '../leveldb/database.ts'
+import { decodeWords, encodeWords, fromTwoWords, twoWords } from '../leveldb/fixed-record.ts'
+import { CHECKPOINT_KEY } from '../leveldb/keys.ts'
 
 /** Words by version. Version 2 adds `packed`, version 3 the digest of the znodes below `/zookeeper/`. */
 const WORDS: ReadonlyMap<number | undefined, number> = new Map([

@@ -3,12 +3,12 @@
  * A pack is rewritten when a quarter of it has changed. So packing costs a few times the change.
  * docs/internals/format.md "Packs".
  */
-import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
-import { type Database, type Operation, writeBatch } from '../leveldb/database.js'
-import { keyAfter, nodeKeyOf, nodesOf, packKey, packsOf, pathInKey } from '../leveldb/keys.js'
-import { type CheckpointRecord, checkpointOperation } from './checkpoint-record.js'
-import { type SingleNode, singleNode } from './tree-entry.js'
+import { asBuffer } from '../../../model/codec/cbor-reader.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.ts'
+import { type Database, type Operation, writeBatch } from '../leveldb/database.ts'
+import { keyAfter, nodeKeyOf, nodesOf, packKey, packsOf, pathInKey } from '../leveldb/keys.ts'
+import { type CheckpointRecord, checkpointOperation } from './checkpoint-record.ts'
+import { type SingleNode, singleNode } from './tree-entry.ts'
 
 const PACK_BYTES = 64 * 1024
 /** A pack is rewritten when the changes in its range reach a quarter of it, by number or by bytes. */

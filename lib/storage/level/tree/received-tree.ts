@@ -5,17 +5,17 @@
  * - Chunks out of order are accepted. Their znodes are stored one by one and read back like a tree at a start.
  * docs/internals/format.md "Snapshot switch".
  */
-import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { crc32 } from '../../../model/codec/checksum.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { SessionId } from '../../../model/ids.js'
-import type { Database, Operation } from '../leveldb/database.js'
-import { nodeKeyOf, packKey, packsOf, sessionKey } from '../leveldb/keys.js'
-import { valuesOf } from '../leveldb/sliced-reads.js'
-import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { encodeTreeEntry, requireIntactValue } from './tree-entry.js'
-import { type LoadedTree, loadSessions, loadTree, ZnodeLoader } from './tree-reader.js'
+import { asBuffer } from '../../../model/codec/cbor-reader.ts'
+import { crc32 } from '../../../model/codec/checksum.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import type { SessionId } from '../../../model/ids.ts'
+import type { Database, Operation } from '../leveldb/database.ts'
+import { nodeKeyOf, packKey, packsOf, sessionKey } from '../leveldb/keys.ts'
+import { valuesOf } from '../leveldb/sliced-reads.ts'
+import { type Now, TimeSlice } from '../leveldb/time-slice.ts'
+import { encodeTreeEntry, requireIntactValue } from './tree-entry.ts'
+import { type LoadedTree, loadSessions, loadTree, ZnodeLoader } from './tree-reader.ts'
 
 export class ReceivedTree {
   readonly #database: Database

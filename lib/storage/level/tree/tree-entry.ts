@@ -5,11 +5,11 @@
  * - A flipped bit in a key is found like any other (D9).
  * docs/internals/format.md "Tree store".
  */
-import { isUtf8In } from '../../../model/codec/cbor-scan.js'
-import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.js'
-import type { SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'
-import { SESSION_VERSION, ZNODE_VERSION } from '../../../model/codec/tree-codec.js'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { isUtf8In } from '../../../model/codec/cbor-scan.ts'
+import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.ts'
+import type { SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.ts'
+import { SESSION_VERSION, ZNODE_VERSION } from '../../../model/codec/tree-codec.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
 
 const kinds: readonly SnapshotEntryKind[] = ['node', 'session']
 /** The kind and the length of the key. */

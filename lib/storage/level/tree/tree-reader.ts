@@ -5,19 +5,19 @@
  * - Paths in chunks ascend, and none occurs twice.
  * docs/internals/format.md "Tree store".
  */
-import { IndexedZnodes } from '../../../core/tree/tree-contents.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
-import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
-import { pathState } from '../../../model/crc32.js'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { treeBytesOf } from '../../../model/tree/replica-image.js'
-import type { SessionRecord } from '../../../model/tree/session-record.js'
-import type { ZnodeSource } from '../../../model/tree/znode-data.js'
-import { viewOf } from '../leveldb/crc32c.js'
-import type { Database } from '../leveldb/database.js'
-import { nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
-import { entriesOf, type FrozenRange, valuesOf } from '../leveldb/sliced-reads.js'
-import { type Now, TimeSlice } from '../leveldb/time-slice.js'
+import { IndexedZnodes } from '../../../core/tree/tree-contents.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.ts'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.ts'
+import { pathState } from '../../../model/crc32.ts'
+import { ZooKeeperError } from '../../../model/errors.ts'
+import { treeBytesOf } from '../../../model/tree/replica-image.ts'
+import type { SessionRecord } from '../../../model/tree/session-record.ts'
+import type { ZnodeSource } from '../../../model/tree/znode-data.ts'
+import { viewOf } from '../leveldb/crc32c.ts'
+import type { Database } from '../leveldb/database.ts'
+import { nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.ts'
+import { entriesOf, type FrozenRange, valuesOf } from '../leveldb/sliced-reads.ts'
+import { type Now, TimeSlice } from '../leveldb/time-slice.ts'
 import {
   decodeTreeEntry,
   keyOfTreeEntry,
@@ -25,7 +25,7 @@ import {
   type SingleNode,
   singleNode,
   valueOfTreeEntry,
-} from './tree-entry.js'
+} from './tree-entry.ts'
 
 export interface LoadedTree {
   readonly nodes: ZnodeLoader

@@ -7,12 +7,12 @@
  * - level-storage.ts serializes the calls. A reader keeps the state at which it began.
  */
 
-import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.js'
-import type { SnapshotHeader } from '../../storage.js'
-import { LOW_DISK_SHARE, type SizedRange } from '../leveldb/compactor.js'
-import { clearSlowly, type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
+import { asBuffer } from '../../../model/codec/cbor-reader.ts'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.ts'
+import type { SnapshotHeader } from '../../storage.ts'
+import { LOW_DISK_SHARE, type SizedRange } from '../leveldb/compactor.ts'
+import { clearSlowly, type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.ts'
 import {
   CHECKPOINT_KEY,
   journalKey,
@@ -22,14 +22,14 @@ import {
   packsOf,
   sessionsOf,
   treeOutside,
-} from '../leveldb/keys.js'
-import { FrozenRange } from '../leveldb/sliced-reads.js'
-import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
-import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
-import { TreePacker } from './packs.js'
-import { ReceivedTree } from './received-tree.js'
-import { type LoadedTree, loadTree, snapshotChunks } from './tree-reader.js'
+} from '../leveldb/keys.ts'
+import { FrozenRange } from '../leveldb/sliced-reads.ts'
+import { type Now, TimeSlice } from '../leveldb/time-slice.ts'
+import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.ts'
+import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.ts'
+import { TreePacker } from './packs.ts'
+import { ReceivedTree } from './received-tree.ts'
+import { type LoadedTree, loadTree, snapshotChunks } from './tree-reader.ts'
 
 const PACK_FROM_BYTES = 8 * 1024 * 1024
 /** Packing also starts when the packs exceed the live tree by `packBytes`, and by this share of it. */

@@ -1,12 +1,12 @@
 /** Decodes response bodies into `model/` values. Frequent ones are read field by field, for speed. */
-import { type ReplyCode, zookeeperCodes } from '../../../model/errors.js'
-import { type SessionId, sessionIdFromWords } from '../../../model/ids.js'
-import type { CreatedResponse, DataResponse, Response, StatResponse } from '../../../model/messages/response.js'
-import type { Stat } from '../../../model/tree/znode.js'
-import { aclOf } from '../../jute/model-values.js'
-import type { JuteReader } from '../../jute/reader.js'
-import * as records from '../../jute/records.js'
-import { list, text } from '../../jute/schema.js'
+import { type ReplyCode, zookeeperCodes } from '../../../model/errors.ts'
+import { type SessionId, sessionIdFromWords } from '../../../model/ids.ts'
+import type { CreatedResponse, DataResponse, Response, StatResponse } from '../../../model/messages/response.ts'
+import type { Stat } from '../../../model/tree/znode.ts'
+import { aclOf } from '../../jute/model-values.ts'
+import type { JuteReader } from '../../jute/reader.ts'
+import * as records from '../../jute/records.ts'
+import { list, text } from '../../jute/schema.ts'
 
 const codesByNumber = new Map<number, ReplyCode>(
   Object.entries(zookeeperCodes).map(([code, number]) => [number, code as ReplyCode]),

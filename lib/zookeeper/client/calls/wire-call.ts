@@ -1,9 +1,9 @@
 /** One encoded request: its opcode, a writer for its body and a reader for its response. */
-import { DONE, type Response } from '../../../model/messages/response.js'
-import type { Zxid } from '../../../model/zxid.js'
-import type { JuteReader } from '../../jute/reader.js'
-import type { Jute } from '../../jute/schema.js'
-import type { JuteWriter } from '../../jute/writer.js'
+import { DONE, type Response } from '../../../model/messages/response.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import type { JuteReader } from '../../jute/reader.ts'
+import type { Jute } from '../../jute/schema.ts'
+import type { JuteWriter } from '../../jute/writer.ts'
 
 export interface WireCall<R = Response> {
   readonly opCode: number

@@ -1,18 +1,18 @@
 /** Encodes client requests in ZooKeeper's protocol. translate.ts decodes them at the server. */
 
-import type { MemberChange } from '../../../model/members/member-list.js'
-import type { ClientRequest, ReadStep } from '../../../model/messages/request.js'
-import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
-import { memberChange, vivariumMark } from '../../jute/extensions.js'
-import { aclRecord } from '../../jute/model-values.js'
-import { addWatchModes, OpCode, watchTypes } from '../../jute/op-codes.js'
-import type { JuteReader } from '../../jute/reader.js'
-import { recordOf } from '../../jute/reconfig-text.js'
-import * as records from '../../jute/records.js'
-import { Level, type ServerCapabilities } from '../dialects/server-capabilities.js'
-import * as answers from './wire-answers.js'
-import { bareCall, call, type WireCall } from './wire-call.js'
-import { multiCall, stepCall, writeSteps } from './write-calls.js'
+import type { MemberChange } from '../../../model/members/member-list.ts'
+import type { ClientRequest, ReadStep } from '../../../model/messages/request.ts'
+import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.ts'
+import { memberChange, vivariumMark } from '../../jute/extensions.ts'
+import { aclRecord } from '../../jute/model-values.ts'
+import { addWatchModes, OpCode, watchTypes } from '../../jute/op-codes.ts'
+import type { JuteReader } from '../../jute/reader.ts'
+import { recordOf } from '../../jute/reconfig-text.ts'
+import * as records from '../../jute/records.ts'
+import { Level, type ServerCapabilities } from '../dialects/server-capabilities.ts'
+import * as answers from './wire-answers.ts'
+import { bareCall, call, type WireCall } from './wire-call.ts'
+import { multiCall, stepCall, writeSteps } from './write-calls.ts'
 
 /** Undefined if the protocol has no such request. */
 export function wireCall(request: ClientRequest, capabilities: ServerCapabilities): WireCall | undefined {

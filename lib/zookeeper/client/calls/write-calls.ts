@@ -1,19 +1,19 @@
 /** Encodes writes, alone and as steps of a multi. */
 
-import type { CreateRequest, MultiStep } from '../../../model/messages/request.js'
-import { type CreatedResponse, DONE, errorResponse, type StepResponse } from '../../../model/messages/response.js'
-import { createModeFlag } from '../../../model/tree/create-mode.js'
-import type { Zxid } from '../../../model/zxid.js'
-import { CHECK_READ, checkReadStep } from '../../jute/extensions.js'
-import { aclRecord } from '../../jute/model-values.js'
-import { OpCode } from '../../jute/op-codes.js'
-import type { JuteReader } from '../../jute/reader.js'
-import * as records from '../../jute/records.js'
-import { text } from '../../jute/schema.js'
-import type { JuteWriter } from '../../jute/writer.js'
-import { Level, type ServerCapabilities } from '../dialects/server-capabilities.js'
-import { codeOf, readCreated, readStat } from './wire-answers.js'
-import { call, type WireCall } from './wire-call.js'
+import type { CreateRequest, MultiStep } from '../../../model/messages/request.ts'
+import { type CreatedResponse, DONE, errorResponse, type StepResponse } from '../../../model/messages/response.ts'
+import { createModeFlag } from '../../../model/tree/create-mode.ts'
+import type { Zxid } from '../../../model/zxid.ts'
+import { CHECK_READ, checkReadStep } from '../../jute/extensions.ts'
+import { aclRecord } from '../../jute/model-values.ts'
+import { OpCode } from '../../jute/op-codes.ts'
+import type { JuteReader } from '../../jute/reader.ts'
+import * as records from '../../jute/records.ts'
+import { text } from '../../jute/schema.ts'
+import type { JuteWriter } from '../../jute/writer.ts'
+import { Level, type ServerCapabilities } from '../dialects/server-capabilities.ts'
+import { codeOf, readCreated, readStat } from './wire-answers.ts'
+import { call, type WireCall } from './wire-call.ts'
 
 const CONTAINER_FLAG = 4
 

@@ -2,13 +2,13 @@
  * A dialect gives requests the same semantics as at a local peer, on any server version.
  * Dialects are layered. This file has the bottom layers; watch-modes.ts and old-server.ts build on them.
  */
-import { ANY_VERSION, type ClientRequest, isZnodeWrite, traceOf } from '../../../model/messages/request.js'
-import { DONE } from '../../../model/messages/response.js'
-import { requestTrailer } from '../../jute/extensions.js'
-import type { WireCall } from '../calls/wire-call.js'
-import { wireCall } from '../calls/wire-calls.js'
-import type { Answered, WireConnection } from '../wire-connection.js'
-import { Level, levelFor, type ServerCapabilities } from './server-capabilities.js'
+import { ANY_VERSION, type ClientRequest, isZnodeWrite, traceOf } from '../../../model/messages/request.ts'
+import { DONE } from '../../../model/messages/response.ts'
+import { requestTrailer } from '../../jute/extensions.ts'
+import type { WireCall } from '../calls/wire-call.ts'
+import { wireCall } from '../calls/wire-calls.ts'
+import type { Answered, WireConnection } from '../wire-connection.ts'
+import { Level, levelFor, type ServerCapabilities } from './server-capabilities.ts'
 
 /** Responses arrive in request order. */
 export type Send = (request: ClientRequest, answered: Answered) => void

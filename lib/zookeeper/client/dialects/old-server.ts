@@ -4,15 +4,15 @@
  * - Later requests wait for one that takes several round trips, so requests take effect in order (C2).
  * - Later responses wait while an event is processed, so the event precedes any response that shows its change (W1).
  */
-import type { ChannelEvent } from '../../../client/channel/channel.js'
-import type { AddWatchMode, ClientRequest, ReadStep } from '../../../model/messages/request.js'
-import { DONE, errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
-import type { WatchEvent } from '../../../model/messages/watch-event.js'
-import { joinPath } from '../../../model/tree/path.js'
-import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
-import type { Answer, Answered } from '../wire-connection.js'
-import type { Send } from './dialect.js'
-import { OneShotWatches } from './one-shot-watches.js'
+import type { ChannelEvent } from '../../../client/channel/channel.ts'
+import type { AddWatchMode, ClientRequest, ReadStep } from '../../../model/messages/request.ts'
+import { DONE, errorResponse, type ReadStepResponse } from '../../../model/messages/response.ts'
+import type { WatchEvent } from '../../../model/messages/watch-event.ts'
+import { joinPath } from '../../../model/tree/path.ts'
+import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.ts'
+import type { Answer, Answered } from '../wire-connection.ts'
+import type { Send } from './dialect.ts'
+import { OneShotWatches } from './one-shot-watches.ts'
 
 /** A `multiRead` fails if its steps keep changing during this many reads. */
 const READINGS_MAX = 100

@@ -6,12 +6,12 @@
  * - The server keeps a removed watch until it fires.
  */
 
-import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
-import type { WatchEvent, WatchEventType } from '../../../model/messages/watch-event.js'
-import { joinPath, parentOf } from '../../../model/tree/path.js'
-import type { Stat } from '../../../model/tree/znode.js'
-import { compareZxid, isAfter, sameZxid, ZERO } from '../../../model/zxid.js'
-import type { Answer } from '../wire-connection.js'
+import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.ts'
+import type { WatchEvent, WatchEventType } from '../../../model/messages/watch-event.ts'
+import { joinPath, parentOf } from '../../../model/tree/path.ts'
+import type { Stat } from '../../../model/tree/znode.ts'
+import { compareZxid, isAfter, sameZxid, ZERO } from '../../../model/zxid.ts'
+import type { Answer } from '../wire-connection.ts'
 
 type Emit = (event: WatchEvent) => void
 

@@ -2,9 +2,9 @@
  * Which requests the connected server supports.
  * A server closes the connection on an unknown opcode, so the client never sends one.
  */
-import type { SessionId } from '../../../model/ids.js'
-import type { ClientRequest } from '../../../model/messages/request.js'
-import { fitsText } from '../../jute/reconfig-text.js'
+import type { SessionId } from '../../../model/ids.ts'
+import type { ClientRequest } from '../../../model/messages/request.ts'
+import { fitsText } from '../../jute/reconfig-text.ts'
 
 /** Each level supports all requests of the lower levels. */
 export const Level = { zookeeper34: 0, zookeeper35: 1, zookeeper36: 2, zookeeper37: 3, vivarium: 4 } as const

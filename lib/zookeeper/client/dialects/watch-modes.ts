@@ -6,11 +6,11 @@
  * - The path always has a watch during a switch of modes. The client ignores events that it has no watch for.
  */
 
-import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
-import type { WatchEvent } from '../../../model/messages/watch-event.js'
-import { parentOf } from '../../../model/tree/path.js'
-import type { Answered } from '../wire-connection.js'
-import type { Send } from './dialect.js'
+import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.ts'
+import type { WatchEvent } from '../../../model/messages/watch-event.ts'
+import { parentOf } from '../../../model/tree/path.ts'
+import type { Answered } from '../wire-connection.ts'
+import type { Send } from './dialect.ts'
 
 export class WatchModes {
   readonly #send: Send

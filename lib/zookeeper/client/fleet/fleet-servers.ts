@@ -4,16 +4,16 @@
  * - A wrong secret is final only before the first session. Later, the secret file may be about to change.
  * - A live session stays with its fleet, also if another fleet has taken the store.
  */
-import type { ClientRandom } from '../../../client/channel/retry.js'
-import { hasCode, reasonIn } from '../../../model/errors.js'
-import type { EnsembleConfig } from '../../../model/members/ensemble-config.js'
-import { bootstrapIdOf, originOf } from '../../../model/members/lineage.js'
-import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { isAfter } from '../../../model/zxid.js'
-import { formatServer, type Server } from '../connect-string.js'
-import type { Servers } from '../server-list.js'
-import type { SessionLease } from '../session-lease.js'
-import type { Endpoint } from '../wire-dependencies.js'
+import type { ClientRandom } from '../../../client/channel/retry.ts'
+import { hasCode, reasonIn } from '../../../model/errors.ts'
+import type { EnsembleConfig } from '../../../model/members/ensemble-config.ts'
+import { bootstrapIdOf, originOf } from '../../../model/members/lineage.ts'
+import type { DynamicConfig } from '../../../model/members/member-list.ts'
+import { isAfter } from '../../../model/zxid.ts'
+import { formatServer, type Server } from '../connect-string.ts'
+import type { Servers } from '../server-list.ts'
+import type { SessionLease } from '../session-lease.ts'
+import type { Endpoint } from '../wire-dependencies.ts'
 
 /** @param by the incarnation of the only member that may continue from its disk */
 export type OnStopped = (list: DynamicConfig, by: string | undefined) => void

@@ -7,11 +7,11 @@
  * - A connection that has sent its connect request is never evicted.
  * - An address is forgotten about a second after its last connection.
  */
-import { causeFields } from '../../../model/health-causes.js'
-import { RateLimit } from '../../../model/rate-limit.js'
-import { UNIX, type Warn } from '../listening.js'
-import { type ClientPortLimits, type Refusal, reasonOf, WARNING_INTERVAL_MS } from './client-port-limits.js'
-import { TokenBucket } from './token-bucket.js'
+import { causeFields } from '../../../model/health-causes.ts'
+import { RateLimit } from '../../../model/rate-limit.ts'
+import { UNIX, type Warn } from '../listening.ts'
+import { type ClientPortLimits, type Refusal, reasonOf, WARNING_INTERVAL_MS } from './client-port-limits.ts'
+import { TokenBucket } from './token-bucket.ts'
 
 /** A connection that has not sent its connect request yet. */
 export interface Sessionless {

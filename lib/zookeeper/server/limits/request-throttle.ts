@@ -6,8 +6,8 @@
  * - A free slot is used at once. `requestThrottleStallMs` is only the interval between checks for late requests.
  * ZooKeeper: RequestThrottler.
  */
-import type { ClientClock } from '../../../platform/clock.js'
-import type { ClientPortLimits } from './client-port-limits.js'
+import type { ClientClock } from '../../../platform/clock.ts'
+import type { ClientPortLimits } from './client-port-limits.ts'
 
 export type ThrottleLimits = Pick<ClientPortLimits, Extract<keyof ClientPortLimits, `requestThrottle${string}`>>
 

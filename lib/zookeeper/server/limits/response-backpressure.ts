@@ -6,9 +6,9 @@
  * - Response sizes are estimated from recent ones: few requests proceed at first, many after small responses.
  * - A read that can have a large response always counts as large. A `multiRead` runs alone.
  */
-import { OpCode } from '../../jute/op-codes.js'
-import type { WireRequest } from '../wire-frames.js'
-import type { SharedLimits } from './shared-limits.js'
+import { OpCode } from '../../jute/op-codes.ts'
+import type { WireRequest } from '../wire-frames.ts'
+import type { SharedLimits } from './shared-limits.ts'
 
 interface HeldRequest {
   readonly request: WireRequest

@@ -5,7 +5,7 @@
  * - Over `partialBytesMax`, the connection whose incomplete request began first is closed.
  * - A large request over `largeRequestBytesMax` is refused: by its announced length, and again when it is complete.
  */
-import type { ClientPortLimits } from './client-port-limits.js'
+import type { ClientPortLimits } from './client-port-limits.ts'
 
 export interface LimitedConnection {
   /** Called when the port is below `outstandingMax` again. */

@@ -4,7 +4,7 @@
  * - There are never more than `max` tokens.
  * - The caller passes the time, in monotonic milliseconds. No timer runs here.
  */
-import type { ClientPortLimits, ConnectionTokenWeights } from './client-port-limits.js'
+import type { ClientPortLimits, ConnectionTokenWeights } from './client-port-limits.ts'
 
 interface Refill {
   readonly max: number

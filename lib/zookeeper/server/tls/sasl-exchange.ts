@@ -7,14 +7,14 @@
  * ZooKeeper: ZooKeeperServer.processSasl.
  */
 import { randomBytes } from 'node:crypto'
-import { hasCode, reasonIn } from '../../../model/errors.js'
-import { ZERO } from '../../../model/zxid.js'
-import { type ProvedByConnection, withSuper } from '../../../platform/auth/auth-scheme.js'
-import type { ResolvedClientSasl } from '../../../platform/auth/client-tls.js'
-import { authFailed, DigestMd5Server } from '../../../platform/auth/digest-md5.js'
-import * as records from '../../jute/records.js'
-import type { Translated } from '../../jute/translate.js'
-import type { Warn } from '../listening.js'
+import { hasCode, reasonIn } from '../../../model/errors.ts'
+import { ZERO } from '../../../model/zxid.ts'
+import { type ProvedByConnection, withSuper } from '../../../platform/auth/auth-scheme.ts'
+import type { ResolvedClientSasl } from '../../../platform/auth/client-tls.ts'
+import { authFailed, DigestMd5Server } from '../../../platform/auth/digest-md5.ts'
+import * as records from '../../jute/records.ts'
+import type { Translated } from '../../jute/translate.ts'
+import type { Warn } from '../listening.ts'
 
 const NO_SASL =
   'a client requests SASL, and this peer has no users: set clientPort.sasl, or zookeeper.sasl.client=false at the client'

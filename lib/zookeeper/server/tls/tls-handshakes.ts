@@ -7,13 +7,13 @@
  */
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
-import { reasonIn } from '../../../model/errors.js'
-import type { Identities } from '../../../model/tree/acl.js'
-import { withSuper } from '../../../platform/auth/auth-scheme.js'
-import type { ResolvedClientTls } from '../../../platform/auth/client-tls.js'
-import { subjectOf } from '../../../platform/auth/x509-subject.js'
-import { remoteOf, type Warn } from '../listening.js'
-import { PinnedCertificates, type TlsSettings } from './tls-settings.js'
+import { reasonIn } from '../../../model/errors.ts'
+import type { Identities } from '../../../model/tree/acl.ts'
+import { withSuper } from '../../../platform/auth/auth-scheme.ts'
+import type { ResolvedClientTls } from '../../../platform/auth/client-tls.ts'
+import { subjectOf } from '../../../platform/auth/x509-subject.ts'
+import { remoteOf, type Warn } from '../listening.ts'
+import { PinnedCertificates, type TlsSettings } from './tls-settings.ts'
 
 /** @param x509 undefined without a certificate */
 type Secured = (socket: TLSSocket, x509: Identities | undefined) => void

@@ -7,16 +7,16 @@
  * ZooKeeper: client.certReload.
  */
 import { X509Certificate } from 'node:crypto'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.ts'
 import {
   CERTIFICATE_OPTIONS,
   type Certificates,
   fileOf,
   type ResolvedClientTls,
-} from '../../../platform/auth/client-tls.js'
-import type { ClientClock } from '../../../platform/clock.js'
-import type { Warn } from '../listening.js'
-import { type Contents, contentsOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.js'
+} from '../../../platform/auth/client-tls.ts'
+import type { ClientClock } from '../../../platform/clock.ts'
+import type { Warn } from '../listening.ts'
+import { type Contents, contentsOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.ts'
 
 interface ReloaderDependencies {
   readonly clock: ClientClock & { wall(): number }

@@ -7,7 +7,7 @@
 import { constants, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.ts'
 import {
   CERTIFICATE_OPTIONS,
   type Certificates,
@@ -16,8 +16,8 @@ import {
   type ResolvedClientTls,
   TLS_FILE_BYTES_MAX,
   type TlsSource,
-} from '../../../platform/auth/client-tls.js'
-import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from '../../../platform/auth/key-store.js'
+} from '../../../platform/auth/client-tls.ts'
+import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from '../../../platform/auth/key-store.ts'
 
 type Name = keyof Certificates
 export type Contents = ReadonlyMap<Name, Buffer>

@@ -5,12 +5,12 @@
 import { createHash } from 'node:crypto'
 import { cp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { Examiner } from '../../../../lib/cli/offline/examiner.js'
-import { Peer, text } from '../../../../lib/index.js'
-import { DataDir } from '../../../support/peers/data-dir.js'
-import { checkpoint } from '../../../support/peers/storages.js'
-import { steadyClock } from '../../../support/steady-clock.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { Examiner } from '../../../../lib/cli/offline/examiner.ts'
+import { Peer, text } from '../../../../lib/index.ts'
+import { DataDir } from '../../../support/peers/data-dir.ts'
+import { checkpoint } from '../../../support/peers/storages.ts'
+import { steadyClock } from '../../../support/steady-clock.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 export interface UsedDirectory {
   /** A directory for other files of the test. */

@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { inspect } from '../../../../lib/cli/offline/inspect.js'
-import { hasCode, json, op, Peer } from '../../../../lib/index.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { inspect } from '../../../../lib/cli/offline/inspect.ts'
+import { hasCode, json, op, Peer } from '../../../../lib/index.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 async function linesOf(directory: string, log = false): Promise<string[]> {
   const lines: string[] = []

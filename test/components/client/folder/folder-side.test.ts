@@ -2,8 +2,8 @@
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { FolderSide } from '../../../../lib/client/folder/folder-side.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { FolderSide } from '../../../../lib/client/folder/folder-side.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('a folder that is being written', () => {
   let folder: string

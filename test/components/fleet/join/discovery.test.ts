@@ -1,12 +1,12 @@
 /** The option `join`: its checks, and its names at a name server of the test. */
 import { expect } from 'chai'
-import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
-import { discoverer } from '../../../../lib/fleet/join/discovery.js'
-import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
-import { tcp } from '../../../../transports/tcp/index.js'
-import { resolveSeeds } from '../../../../transports/tcp/resolve-seeds.js'
-import { NameServer } from '../../../support/name-server.js'
+import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.ts'
+import { discoverer } from '../../../../lib/fleet/join/discovery.ts'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
+import { resolveSeeds } from '../../../../transports/tcp/resolve-seeds.ts'
+import { NameServer } from '../../../support/name-server.ts'
 
 const resolve = (options: object) =>
   resolvePeerOptions({ dataDir: ':memory:', transport: tcp({ port: 0 }), join: 'dns://peers:2888', ...options })

@@ -4,12 +4,12 @@ import { createHmac, createPrivateKey, pbkdf2Sync, X509Certificate } from 'node:
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { hasCode } from '../../../../lib/index.js'
-import { Der } from '../../../../lib/platform/auth/der.js'
-import { readKeyStore, readTrustStore } from '../../../../lib/platform/auth/key-store.js'
-import { subjectOf } from '../../../../lib/platform/auth/x509-subject.js'
-import { der, makeAuthority, oid, sequence } from '../../../support/certificates.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { hasCode } from '../../../../lib/index.ts'
+import { Der } from '../../../../lib/platform/auth/der.ts'
+import { readKeyStore, readTrustStore } from '../../../../lib/platform/auth/key-store.ts'
+import { subjectOf } from '../../../../lib/platform/auth/x509-subject.ts'
+import { der, makeAuthority, oid, sequence } from '../../../support/certificates.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 const authority = makeAuthority()
 const leaf = authority.issue({ commonName: 'server' })

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { expect } from 'chai'
-import { hasCode } from '../../../../lib/index.js'
-import { Listener } from '../../../../lib/platform/transport/listener.js'
+import { hasCode } from '../../../../lib/index.ts'
+import { Listener } from '../../../../lib/platform/transport/listener.ts'
 
 /** Reserved for documentation (RFC 5737), so no machine has it. The test only binds to it and never connects. */
 const ELSEWHERE = '192.0.2.1'

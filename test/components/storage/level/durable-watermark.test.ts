@@ -1,17 +1,17 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { FailStop } from '../../../../lib/storage/level/leveldb/fail-stop.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { FailStop } from '../../../../lib/storage/level/leveldb/fail-stop.ts'
 import {
   DurableWatermark,
   decodeSlot,
   decodeWatermark,
   encodeSlot,
-} from '../../../../lib/storage/level/log/durable-watermark.js'
-import { changes, codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, flipped, watchingWrites } from '../../../support/peers/data-dir.js'
-import { until } from '../../../support/until.js'
+} from '../../../../lib/storage/level/log/durable-watermark.ts'
+import { changes, codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, flipped, watchingWrites } from '../../../support/peers/data-dir.ts'
+import { until } from '../../../support/until.ts'
 
 const epochs = { accepted: 0, current: 0 }
 

@@ -3,10 +3,10 @@ import fs, { type BigIntStats, cpSync, renameSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import path from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/index.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
-import { FileStore } from '../../../../lib/store/file/file-store.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import type { PeerId } from '../../../../lib/index.ts'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.ts'
+import { FileStore } from '../../../../lib/store/file/file-store.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('a data directory', () => {
   const [{ stat, statfs }, { fsync }, { platform }] = [fs.promises, fs, process]

@@ -1,10 +1,10 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/index.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
-import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import type { PeerId } from '../../../../lib/index.ts'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.ts'
+import { codeOf } from '../../../../lib/testing/compliance/storage-values.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('first start', () => {
   let dataDir: string

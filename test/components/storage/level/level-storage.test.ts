@@ -1,10 +1,10 @@
 import { rm, statfs } from 'node:fs/promises'
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/index.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
-import { storageChecks } from '../../../../lib/testing/compliance/index.js'
-import { runChecks } from '../../../support/run-checks.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import type { PeerId } from '../../../../lib/index.ts'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.ts'
+import { storageChecks } from '../../../../lib/testing/compliance/index.ts'
+import { runChecks } from '../../../support/run-checks.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 runChecks(
   'LevelStorage as a storage',

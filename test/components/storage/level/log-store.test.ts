@@ -1,12 +1,12 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
-import { encodeGroup } from '../../../../lib/model/codec/record.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { encodeWords } from '../../../../lib/storage/level/leveldb/fixed-record.js'
-import { EPOCHS_KEY, groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
-import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, damagingReads, flipped, type Pass } from '../../../support/peers/data-dir.js'
+import { encodeGroup } from '../../../../lib/model/codec/record.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { encodeWords } from '../../../../lib/storage/level/leveldb/fixed-record.ts'
+import { EPOCHS_KEY, groupKey } from '../../../../lib/storage/level/leveldb/keys.ts'
+import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, damagingReads, flipped, type Pass } from '../../../support/peers/data-dir.ts'
 
 const all = proposals(ZERO, 1, 12)
 const groups = [all.slice(0, 4), all.slice(4, 8), all.slice(8)]

@@ -1,11 +1,11 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
-import { readMemberMetadata } from '../../../../lib/host/links/member-metadata.js'
-import type { PeerId } from '../../../../lib/index.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
-import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { readMemberMetadata } from '../../../../lib/host/links/member-metadata.ts'
+import type { PeerId } from '../../../../lib/index.ts'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.ts'
+import { codeOf } from '../../../../lib/testing/compliance/storage-values.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('the notes of a data directory', () => {
   let root: string

@@ -2,10 +2,10 @@ import fs, { existsSync, renameSync, rmSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import path from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/index.js'
-import { MissingFiles } from '../../../../lib/storage/level/directory/missing-files.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import type { PeerId } from '../../../../lib/index.ts'
+import { MissingFiles } from '../../../../lib/storage/level/directory/missing-files.ts'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('D16: the check for missing files', () => {
   const { readdir } = fs.promises

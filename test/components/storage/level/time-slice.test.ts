@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { SnapshotChunkWriter } from '../../../../lib/model/codec/snapshot-chunk.js'
-import { encodeZnode } from '../../../../lib/model/codec/tree-codec.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { TimeSlice } from '../../../../lib/storage/level/leveldb/time-slice.js'
-import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
-import { DataDir } from '../../../support/peers/data-dir.js'
+import { SnapshotChunkWriter } from '../../../../lib/model/codec/snapshot-chunk.ts'
+import { encodeZnode } from '../../../../lib/model/codec/tree-codec.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { TimeSlice } from '../../../../lib/storage/level/leveldb/time-slice.ts'
+import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir } from '../../../support/peers/data-dir.ts'
 
 describe('a slice of time', () => {
   it('is over after 4 ms by the clock, and restarts after yielding', async () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { type ErrorCode, hasCode } from '../../../../lib/index.js'
-import { findInHosts, fullNames, type NameService, resolveHost } from '../../../../transports/tcp/resolve-host.js'
-import { resolveTcpOptions } from '../../../../transports/tcp/tcp-options.js'
-import { TcpTransport } from '../../../../transports/tcp/tcp-transport.js'
-import { NameServer } from '../../../support/name-server.js'
+import { type ErrorCode, hasCode } from '../../../../lib/index.ts'
+import { findInHosts, fullNames, type NameService, resolveHost } from '../../../../transports/tcp/resolve-host.ts'
+import { resolveTcpOptions } from '../../../../transports/tcp/tcp-options.ts'
+import { TcpTransport } from '../../../../transports/tcp/tcp-transport.ts'
+import { NameServer } from '../../../support/name-server.ts'
 
 const never = new AbortController().signal
 /** The resolv.conf of a pod in Kubernetes. */

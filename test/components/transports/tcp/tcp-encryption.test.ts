@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { connect, createServer, type TLSSocket } from 'node:tls'
 import { expect } from 'chai'
-import { FRAME_HEADER_BYTES, frameHeader } from '../../../../lib/platform/transport/frame.js'
-import { healthCodeOf } from '../../../../lib/platform/transport/transport-errors.js'
-import { type TcpOptions, tcp } from '../../../../transports/tcp/index.js'
-import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
-import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
-import { makeAuthority } from '../../../support/certificates.js'
+import { FRAME_HEADER_BYTES, frameHeader } from '../../../../lib/platform/transport/frame.ts'
+import { healthCodeOf } from '../../../../lib/platform/transport/transport-errors.ts'
+import { type TcpOptions, tcp } from '../../../../transports/tcp/index.ts'
+import { SecretExchange } from '../../../../transports/tcp/secret-exchange.ts'
+import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.ts'
+import { makeAuthority } from '../../../support/certificates.ts'
 import {
   type Forward,
   NEW,
@@ -18,8 +18,8 @@ import {
   OTHER,
   SecretBench,
   tcpWithoutPsk,
-} from '../../../support/peers/secret-transports.js'
-import { until } from '../../../support/until.js'
+} from '../../../support/peers/secret-transports.ts'
+import { until } from '../../../support/until.ts'
 
 const make = (options: Partial<TcpOptions> = {}) => tcp({ port: 0, secret: OLD, ...options })
 const onBun = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options })

@@ -2,11 +2,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import type { Transport } from '../../../../lib/index.js'
-import { healthCodeOf } from '../../../../lib/platform/transport/transport-errors.js'
-import { tcp } from '../../../../transports/tcp/index.js'
-import { handshakeHealthCode } from '../../../../transports/tcp/tls-verdict.js'
-import { makeAuthority } from '../../../support/certificates.js'
+import type { Transport } from '../../../../lib/index.ts'
+import { healthCodeOf } from '../../../../lib/platform/transport/transport-errors.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
+import { handshakeHealthCode } from '../../../../transports/tcp/tls-verdict.ts'
+import { makeAuthority } from '../../../support/certificates.ts'
 
 const authority = makeAuthority()
 const protections = {

@@ -9,11 +9,11 @@ import {
   op,
   raw,
   type TransactionView,
-} from '../../../../lib/index.js'
-import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
-import { codeOf } from '../../../support/refusal.js'
-import { TappedWire } from '../../../unit/zookeeper/client/tapped-wire.js'
-import { type AgedServer, agedServers } from './servers-of-all-ages.js'
+} from '../../../../lib/index.ts'
+import { openConnection } from '../../../../lib/zookeeper/client/open-connection.ts'
+import { codeOf } from '../../../support/refusal.ts'
+import { TappedWire } from '../../../unit/zookeeper/client/tapped-wire.ts'
+import { type AgedServer, agedServers } from './servers-of-all-ages.ts'
 
 const until = <V>(stream: Observable<V>, fits: (value: V) => boolean) => firstValueFrom(stream.pipe(filter(fits)))
 const times = <R>(length: number, make: (at: number) => R): R[] => Array.from({ length }, (_, at) => make(at))

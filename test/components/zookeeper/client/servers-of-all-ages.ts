@@ -4,10 +4,10 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
-import { Peer } from '../../../../lib/index.js'
-import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
-import { testFolder } from '../../../support/temporary-folders.js'
-import { ApacheEnsemble, apacheAbsence } from '../../../support/zookeeper/apache-ensemble.js'
+import { Peer } from '../../../../lib/index.ts'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
+import { ApacheEnsemble, apacheAbsence } from '../../../support/zookeeper/apache-ensemble.ts'
 
 export interface AgedServer {
   readonly name: string

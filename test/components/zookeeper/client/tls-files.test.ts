@@ -2,11 +2,11 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type ConnectTlsOptions, connect, type Peer } from '../../../../lib/index.js'
-import { tlsContexts } from '../../../../lib/zookeeper/client/tls-context.js'
-import { LOOPBACK, PortFixture } from '../../../integration/client-port/port-fixture.js'
-import { type Credentials, makeAuthority } from '../../../support/certificates.js'
-import { Heard, refused } from '../../../support/refusal.js'
+import { type ConnectTlsOptions, connect, type Peer } from '../../../../lib/index.ts'
+import { tlsContexts } from '../../../../lib/zookeeper/client/tls-context.ts'
+import { LOOPBACK, PortFixture } from '../../../integration/client-port/port-fixture.ts'
+import { type Credentials, makeAuthority } from '../../../support/certificates.ts'
+import { Heard, refused } from '../../../support/refusal.ts'
 
 const authority = makeAuthority()
 const server = { ...authority.issue({ names: [LOOPBACK] }), ca: authority.cert }

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import { Listener } from '../../../../lib/platform/transport/listener.js'
+import { Listener } from '../../../../lib/platform/transport/listener.ts'
 import {
   addressOf,
   hostAndPort,
@@ -9,7 +9,7 @@ import {
   listen,
   plainAddress,
   remoteOf,
-} from '../../../../lib/zookeeper/server/listening.js'
+} from '../../../../lib/zookeeper/server/listening.ts'
 
 describe('a port of a peer', () => {
   const warnings: unknown[] = []

@@ -4,10 +4,10 @@
  */
 import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'
-import { type ChangeRecord, type Client, op, Peer } from '../../../../lib/index.js'
-import { FaultRandom } from '../../fault-random.js'
+import { type ChangeRecord, type Client, op, Peer } from '../../../../lib/index.ts'
+import { FaultRandom } from '../../fault-random.ts'
 import { plan, report, takeOrders } from '../../harness/parent.mjs'
-import { journalLine, lastToken } from './feed-journal.js'
+import { journalLine, lastToken } from './feed-journal.ts'
 
 export interface FollowerConfig {
   readonly dataDir: string

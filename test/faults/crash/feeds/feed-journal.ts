@@ -3,10 +3,10 @@
  * The derivation uses no feed code: it replays the txns on a map.
  */
 import { existsSync, readFileSync, truncateSync } from 'node:fs'
-import type { ChangeRecord } from '../../../../lib/index.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { zxidToBigint } from '../../../../lib/model/zxid.js'
+import type { ChangeRecord } from '../../../../lib/index.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { zxidToBigint } from '../../../../lib/model/zxid.ts'
 
 /** The token, a tab, and the content of the record. */
 export function journalLine(record: ChangeRecord<Uint8Array>): string {

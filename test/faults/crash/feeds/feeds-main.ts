@@ -1,6 +1,6 @@
 /** npm run suite -- feeds [--kills 200] [--seed S] */
 import { parseArgs } from 'node:util'
-import { runFeedTest } from './feed-run.js'
+import { runFeedTest } from './feed-run.ts'
 
 const { values } = parseArgs({ options: { kills: { type: 'string', default: '200' }, seed: { type: 'string' } } })
 const kills = Number(values.kills)

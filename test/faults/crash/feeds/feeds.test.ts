@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { runFeedTest } from './feed-run.js'
+import { runFeedTest } from './feed-run.ts'
 
 describe('a killed process that follows changes$', () => {
   it('W11, W12: has received the whole committed log in the end, byte for byte', async function () {

@@ -1,10 +1,10 @@
 /** What happens to the containers of examples/deploy/compose.yaml. */
 import { equal, match, notEqual, ok } from 'node:assert/strict'
-import { textOf } from '../../../docs/page-list.js'
-import { eventually } from '../../../support/until.js'
-import { LIMIT_MS, type Pod } from '../kubelets/cluster.js'
-import type { Load } from '../kubelets/load.js'
-import { type Engine, namesOf } from './engine.js'
+import { textOf } from '../../../docs/page-list.ts'
+import { eventually } from '../../../support/until.ts'
+import { LIMIT_MS, type Pod } from '../kubelets/cluster.ts'
+import type { Load } from '../kubelets/load.ts'
+import { type Engine, namesOf } from './engine.ts'
 
 export interface Trial {
   readonly replicas: number

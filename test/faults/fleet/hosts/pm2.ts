@@ -9,9 +9,9 @@ import { writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { exampleFile, installed } from '../example.js'
-import { HTTP_PORT, type Instance } from '../instance.js'
-import type { Trial } from '../trial.js'
+import { exampleFile, installed } from '../example.ts'
+import { HTTP_PORT, type Instance } from '../instance.ts'
+import type { Trial } from '../trial.ts'
 
 export async function pm2(trial: Trial): Promise<void> {
   const [app] = createRequire(import.meta.url)(exampleFile('ecosystem.config.cjs')).apps

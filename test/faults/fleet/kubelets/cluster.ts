@@ -6,10 +6,10 @@ import { once } from 'node:events'
 import { existsSync, openSync, readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
-import { eventually } from '../../../support/until.js'
-import { insideNamespaces } from '../../network/namespaces.js'
-import { cache, folders, kubernetesMissing } from '../kubernetes/control-plane.js'
-import { run } from '../site.js'
+import { eventually } from '../../../support/until.ts'
+import { insideNamespaces } from '../../network/namespaces.ts'
+import { cache, folders, kubernetesMissing } from '../kubernetes/control-plane.ts'
+import { run } from '../site.ts'
 
 export const NODES = ['node1', 'node2']
 /** Longer than the kubelet's back-off after a few crashes, on a busy machine. */

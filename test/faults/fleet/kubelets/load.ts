@@ -1,9 +1,9 @@
 /** Writes through every pod, and follows the holders of the lock of service.mjs. It runs until the process exits. */
 import { ok } from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
-import { eventually } from '../../../support/until.js'
-import { Holders } from '../store/holders.js'
-import { type Cluster, LIMIT_MS, type Pod } from './cluster.js'
+import { eventually } from '../../../support/until.ts'
+import { Holders } from '../store/holders.ts'
+import { type Cluster, LIMIT_MS, type Pod } from './cluster.ts'
 
 const WRITE_PERIOD_MS = 250
 const REPORT_PORT = 9000

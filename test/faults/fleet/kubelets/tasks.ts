@@ -1,8 +1,8 @@
 /** Types the commands of docs/operating/tasks.md. The image has no shell. The cluster has no S3 for a move. */
 import { doesNotMatch, match } from 'node:assert/strict'
-import { programsOf } from '../../../docs/markdown.js'
-import { textOf } from '../../../docs/page-list.js'
-import { type Cluster, LIMIT_MS } from './cluster.js'
+import { programsOf } from '../../../docs/markdown.ts'
+import { textOf } from '../../../docs/page-list.ts'
+import { type Cluster, LIMIT_MS } from './cluster.ts'
 
 const page = textOf('docs/operating/tasks.md')
 const [definition, ...tasks] = [...page.matchAll(/^```sh\n([^`]+)```/gm)].map(found => found[1]!)

@@ -1,11 +1,11 @@
 /** What happens to the manifest of the manual. The fleet must go on after each fault, also without a node (P17). */
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
-import { textOf } from '../../../docs/page-list.js'
-import { eventually } from '../../../support/until.js'
-import { type Cluster, LIMIT_MS, NODES, type Pod } from './cluster.js'
-import { ask, type Load } from './load.js'
-import { runTasks } from './tasks.js'
+import { textOf } from '../../../docs/page-list.ts'
+import { eventually } from '../../../support/until.ts'
+import { type Cluster, LIMIT_MS, NODES, type Pod } from './cluster.ts'
+import { ask, type Load } from './load.ts'
+import { runTasks } from './tasks.ts'
 
 export interface Trial {
   readonly replicas: number

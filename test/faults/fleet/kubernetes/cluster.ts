@@ -4,13 +4,13 @@
  */
 import { deepEqual } from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { exampleFile } from '../example.js'
-import { logLine } from '../instance.js'
-import type { Trial } from '../trial.js'
-import { ApiError, type ControlPlane } from './control-plane.js'
-import { Kubelet } from './kubelet.js'
-import type { EndpointSlice, Workload } from './objects.js'
-import type { Pod } from './pod.js'
+import { exampleFile } from '../example.ts'
+import { logLine } from '../instance.ts'
+import type { Trial } from '../trial.ts'
+import { ApiError, type ControlPlane } from './control-plane.ts'
+import { Kubelet } from './kubelet.ts'
+import type { EndpointSlice, Workload } from './objects.ts'
+import type { Pod } from './pod.ts'
 
 const DNS_LAG_MS = 1000
 

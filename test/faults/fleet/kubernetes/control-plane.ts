@@ -13,9 +13,9 @@ import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
-import { eventually } from '../../../support/until.js'
-import { run } from '../site.js'
-import type { ApiObject } from './objects.js'
+import { eventually } from '../../../support/until.ts'
+import { run } from '../site.ts'
+import type { ApiObject } from './objects.ts'
 
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl']
 const CONTROLLERS = ['statefulset', 'deployment', 'replicaset', 'disruption', 'endpointslice', 'pvc-protection']

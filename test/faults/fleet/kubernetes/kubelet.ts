@@ -6,11 +6,11 @@
  */
 import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Trial } from '../trial.js'
-import { ApiError, CERTIFICATE, type ControlPlane } from './control-plane.js'
-import type { ApiObject, PodObject, Secret } from './objects.js'
-import { Pod, type Runtime } from './pod.js'
-import { canMount, Volumes } from './volumes.js'
+import type { Trial } from '../trial.ts'
+import { ApiError, CERTIFICATE, type ControlPlane } from './control-plane.ts'
+import type { ApiObject, PodObject, Secret } from './objects.ts'
+import { Pod, type Runtime } from './pod.ts'
+import { canMount, Volumes } from './volumes.ts'
 
 /** Pods get a changed secret one after the other, this far apart. */
 const SECRET_LAG_MS = 1000

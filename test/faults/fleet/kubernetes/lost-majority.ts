@@ -4,8 +4,8 @@
  */
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'
-import type { Cluster } from './cluster.js'
-import type { Pod } from './pod.js'
+import type { Cluster } from './cluster.ts'
+import type { Pod } from './pod.ts'
 
 type Loss = (cluster: Cluster, lost: readonly Pod[]) => Promise<void>
 

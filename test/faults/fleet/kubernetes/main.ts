@@ -5,15 +5,15 @@
  * The workloads run side by side, each in its namespace. Times are printed and not checked.
  */
 import { parseArgs } from 'node:util'
-import { builtFile } from '../../../support/built.js'
-import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../../network/namespaces.js'
-import { hasUsers, shareCheckout } from '../site.js'
-import type { Trial } from '../trial.js'
-import { TrialRunner } from '../trial-runner.js'
-import { Cluster, type Kind } from './cluster.js'
-import { ControlPlane, kubernetesMissing } from './control-plane.js'
-import { operateMicroservices } from './microservices.js'
-import { steps } from './workloads.js'
+import { builtFile } from '../../../support/built.ts'
+import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../../network/namespaces.ts'
+import { hasUsers, shareCheckout } from '../site.ts'
+import type { Trial } from '../trial.ts'
+import { TrialRunner } from '../trial-runner.ts'
+import { Cluster, type Kind } from './cluster.ts'
+import { ControlPlane, kubernetesMissing } from './control-plane.ts'
+import { operateMicroservices } from './microservices.ts'
+import { steps } from './workloads.ts'
 
 const WRITE_PERIOD_MS = 100
 

@@ -2,14 +2,14 @@
 import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Platform, type Service, Shop, services, steps } from '../../microservices/shop.js'
-import { HTTP_PORT } from '../instance.js'
-import { checkout } from '../site.js'
-import { GATEWAY, Gateway } from '../store/gateway.js'
-import type { Trial } from '../trial.js'
-import { Cluster } from './cluster.js'
-import { API_PORT, type ControlPlane } from './control-plane.js'
-import type { Pod } from './pod.js'
+import { type Platform, type Service, Shop, services, steps } from '../../microservices/shop.ts'
+import { HTTP_PORT } from '../instance.ts'
+import { checkout } from '../site.ts'
+import { GATEWAY, Gateway } from '../store/gateway.ts'
+import type { Trial } from '../trial.ts'
+import { Cluster } from './cluster.ts'
+import { API_PORT, type ControlPlane } from './control-plane.ts'
+import type { Pod } from './pod.ts'
 
 const EXAMPLE = join(checkout, 'examples/microservices')
 /** Pods share no temporary files. Otherwise a gateway would take itself for a script beside another service. */

@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { hasUsers } from '../site.js'
-import type { ApiObject, PodObject, Secret } from './objects.js'
+import { hasUsers } from '../site.ts'
+import type { ApiObject, PodObject, Secret } from './objects.ts'
 
 /** Pods know it as `/var/run/…`. The test has its own `/run`. */
 const ACCOUNT_FOLDER = '/run/secrets/kubernetes.io/serviceaccount'

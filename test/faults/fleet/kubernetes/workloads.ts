@@ -1,10 +1,10 @@
 /** What operators and failures do to the two example workloads. Each step begins and ends with three replicas. */
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
-import { checkBackup, checkMetrics, checkStatus } from '../commands.js'
-import type { Expectation } from '../verdict.js'
-import { type Cluster, type Kind, randomSecret } from './cluster.js'
-import { crashTwo, deleteTwoVolumes, recoverByCommand, recoverByVariable } from './lost-majority.js'
-import { BROKEN_IMAGE } from './pod.js'
+import { checkBackup, checkMetrics, checkStatus } from '../commands.ts'
+import type { Expectation } from '../verdict.ts'
+import { type Cluster, type Kind, randomSecret } from './cluster.ts'
+import { crashTwo, deleteTwoVolumes, recoverByCommand, recoverByVariable } from './lost-majority.ts'
+import { BROKEN_IMAGE } from './pod.ts'
 
 export type Step = readonly [name: string, expected: Expectation, act: (cluster: Cluster) => Promise<unknown>]
 

@@ -2,13 +2,13 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { openStore } from '../../../../lib/store/open-store.js'
-import type { Store } from '../../../../lib/store/store.js'
-import type { Minio } from '../../../support/stores/minio.js'
-import type { Instance } from '../instance.js'
-import type { Trial } from '../trial.js'
-import { GATEWAY, Gateway } from './gateway.js'
-import { MEMBER, type Platform, type Undo, type Variables } from './platform.js'
+import { openStore } from '../../../../lib/store/open-store.ts'
+import type { Store } from '../../../../lib/store/store.ts'
+import type { Minio } from '../../../support/stores/minio.ts'
+import type { Instance } from '../instance.ts'
+import type { Trial } from '../trial.ts'
+import { GATEWAY, Gateway } from './gateway.ts'
+import { MEMBER, type Platform, type Undo, type Variables } from './platform.ts'
 
 const GRACE_MS = 35_000
 /** Root would ignore the mode of the store's directory. */

@@ -1,7 +1,7 @@
 /** The way from the members to a store's server, which listens at the test's loopback. A test can break it. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { run } from '../site.js'
+import { run } from '../site.ts'
 
 /** The first address of the cluster's services, which the certificate of the API server names. */
 export const GATEWAY = '10.96.0.1'

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Holders } from './holders.js'
+import { Holders } from './holders.ts'
 
 function violationsOf(...reports: readonly [holder: string, fence: number, at: number][]): string[] {
   const holders = new Holders()

@@ -1,8 +1,8 @@
 /** What a row needs of the platform that runs the instances, and of its store. */
 import { join } from 'node:path'
-import type { Store } from '../../../../lib/store/store.js'
-import type { Instance } from '../instance.js'
-import { checkout, node } from '../site.js'
+import type { Store } from '../../../../lib/store/store.ts'
+import type { Instance } from '../instance.ts'
+import { checkout, node } from '../site.ts'
 
 export const MEMBER = [node, join(checkout, 'test/faults/fleet/store/member.mjs')]
 

@@ -1,16 +1,16 @@
 /** The manifest of the manual, driven by Kubernetes' own controllers. Its pods have only the rights of its Role. */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { openKubernetesStore } from '../../../../lib/store/kubernetes/kubernetes-store.js'
-import type { Store } from '../../../../lib/store/store.js'
-import { exampleFile } from '../example.js'
-import type { Instance } from '../instance.js'
-import { Cluster } from '../kubernetes/cluster.js'
-import { API_PORT, CERTIFICATE, type ControlPlane } from '../kubernetes/control-plane.js'
-import type { Pod } from '../kubernetes/pod.js'
-import type { Trial } from '../trial.js'
-import { GATEWAY, Gateway } from './gateway.js'
-import { MEMBER, type Platform, type Undo, type Variables } from './platform.js'
+import { openKubernetesStore } from '../../../../lib/store/kubernetes/kubernetes-store.ts'
+import type { Store } from '../../../../lib/store/store.ts'
+import { exampleFile } from '../example.ts'
+import type { Instance } from '../instance.ts'
+import { Cluster } from '../kubernetes/cluster.ts'
+import { API_PORT, CERTIFICATE, type ControlPlane } from '../kubernetes/control-plane.ts'
+import type { Pod } from '../kubernetes/pod.ts'
+import type { Trial } from '../trial.ts'
+import { GATEWAY, Gateway } from './gateway.ts'
+import { MEMBER, type Platform, type Undo, type Variables } from './platform.ts'
 
 /** The commands of docs/operating/production.md. No pod starts before its secret is there. */
 export async function onKubernetes(trial: Trial, api: ControlPlane, namespace: string): Promise<Platform> {

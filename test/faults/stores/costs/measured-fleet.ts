@@ -4,8 +4,8 @@ import { subscribe } from 'node:diagnostics_channel'
 import type { ClientRequest } from 'node:http'
 import type { Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Peer } from '../../../../lib/index.js'
-import type { Release } from '../../../release/upgrade/releases.js'
+import type { Peer } from '../../../../lib/index.ts'
+import type { Release } from '../../../release/upgrade/releases.ts'
 
 export interface Load {
   /** The URL of its module. */

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { subscribe } from 'node:diagnostics_channel'
 import type { ClientRequest } from 'node:http'
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Client, Peer } from '../../../../lib/index.js'
-import { tcp } from '../../../../transports/tcp/index.js'
+import { type Client, Peer } from '../../../../lib/index.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
 
 const [SINGLE_WRITES, IN_FLIGHT, RATE_MS, SETTLE_MS] = [100, 100, 5000, 10_000]
 /** Longer than the pace of a remote store. */

@@ -2,12 +2,12 @@
  * Peers in this process, on its main thread or on worker threads, linked by TCP through a proxy.
  * A private route is an observer: the ensemble does not miss it while it is cut off.
  */
-import { Peer } from '../../../../lib/index.js'
-import { tcp } from '../../../../transports/tcp/index.js'
-import { FaultRandom } from '../../../faults/fault-random.js'
-import { proxied } from '../../../faults/network/proxy.js'
-import { Pool } from './pool.js'
-import { PEER_OPTIONS, type PrivateRoute, type Site } from './site.js'
+import { Peer } from '../../../../lib/index.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
+import { FaultRandom } from '../../../faults/fault-random.ts'
+import { proxied } from '../../../faults/network/proxy.ts'
+import { Pool } from './pool.ts'
+import { PEER_OPTIONS, type PrivateRoute, type Site } from './site.ts'
 
 const VOTERS = 3
 const OBSERVERS = 6

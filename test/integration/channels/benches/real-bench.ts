@@ -6,13 +6,13 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { filter, firstValueFrom } from 'rxjs'
-import type { Client, ClientOptions } from '../../../../lib/index.js'
-import type { EnsembleClock } from '../../../../lib/testing/index.js'
-import { until } from '../../../support/until.js'
-import type { Bench, ChannelName } from '../bench.js'
-import type { Check } from '../suite.js'
-import type { PrivateRoute, Site } from './site.js'
-import { watchStalls } from './stalls.js'
+import type { Client, ClientOptions } from '../../../../lib/index.ts'
+import type { EnsembleClock } from '../../../../lib/testing/index.ts'
+import { until } from '../../../support/until.ts'
+import type { Bench, ChannelName } from '../bench.ts'
+import type { Check } from '../suite.ts'
+import type { PrivateRoute, Site } from './site.ts'
+import { watchStalls } from './stalls.ts'
 
 const REPEATED_SESSION_MS = 20_000
 const LONG_SESSION_MS = 60_000

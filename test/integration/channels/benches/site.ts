@@ -1,6 +1,6 @@
 /** A real ensemble of three voters, and the routes to it. All checks of one channel share it. */
-import type { Client, ClientOptions } from '../../../../lib/index.js'
-import type { ChannelName } from '../bench.js'
+import type { Client, ClientOptions } from '../../../../lib/index.ts'
+import type { ChannelName } from '../bench.ts'
 
 export interface Route {
   client<T>(options: ClientOptions<T>): Promise<Client<T>>

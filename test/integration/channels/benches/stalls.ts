@@ -1,6 +1,6 @@
 /** Measures write latency, to detect a machine too busy to keep a short session alive. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Client } from '../../../../lib/index.js'
+import type { Client } from '../../../../lib/index.ts'
 
 const EVERY_MS = 500
 

@@ -1,8 +1,8 @@
 /** A bench on virtual time. Each check has an ensemble of its own, and each process is that of a member. */
-import type { Client } from '../../../../lib/index.js'
-import { type ChannelEnsemble, openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.js'
-import type { Bench, ChannelName } from '../bench.js'
-import type { Check } from '../suite.js'
+import type { Client } from '../../../../lib/index.ts'
+import { type ChannelEnsemble, openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.ts'
+import type { Bench, ChannelName } from '../bench.ts'
+import type { Check } from '../suite.ts'
 
 export type VirtualChannel = Exclude<ChannelName, 'Apache'>
 

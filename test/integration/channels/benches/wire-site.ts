@@ -2,12 +2,12 @@
  * Three servers that clients reach by `connect`: peers of this process, or Apache ZooKeeper.
  * A private route is a relay, which takes each new connection to another server.
  */
-import { connect, Peer } from '../../../../lib/index.js'
-import { tcp } from '../../../../transports/tcp/index.js'
-import { freePorts } from '../../../support/free-ports.js'
-import { ApacheEnsemble } from '../../../support/zookeeper/apache-ensemble.js'
-import { Relay } from './relay.js'
-import { PEER_OPTIONS, type PrivateRoute, type Route, type Site } from './site.js'
+import { connect, Peer } from '../../../../lib/index.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
+import { freePorts } from '../../../support/free-ports.ts'
+import { ApacheEnsemble } from '../../../support/zookeeper/apache-ensemble.ts'
+import { Relay } from './relay.ts'
+import { PEER_OPTIONS, type PrivateRoute, type Route, type Site } from './site.ts'
 
 export async function vivariumSite(): Promise<Site> {
   const ports = await freePorts(3)

@@ -11,12 +11,12 @@ import {
   Permission,
   READ_ACL_UNSAFE,
   text,
-} from '../../../../lib/index.js'
-import { record, resultOf } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
-import { unprivilegedAt } from '../unprivileged.js'
+} from '../../../../lib/index.ts'
+import { record, resultOf } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
+import { unprivilegedAt } from '../unprivileged.ts'
 
 export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) => {
   let alice: Client<string>

@@ -1,10 +1,10 @@
 /** What holds for every call: order, limits, and the check of its arguments. */
 
 import { expect } from 'chai'
-import { type Client, json, op, raw, text } from '../../../../lib/index.js'
-import { record, resultOf, upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, json, op, raw, text } from '../../../../lib/index.ts'
+import { record, resultOf, upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 /** Expects that a call rejects, and that the stack of its error names the function that awaited it. */
 async function expectCallerIn(call: () => Promise<unknown>): Promise<void> {

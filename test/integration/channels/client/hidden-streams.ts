@@ -1,10 +1,10 @@
 /** Running streams whose own path an ACL hides for a while. */
 import { expect } from 'chai'
 import { map } from 'rxjs'
-import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { unprivilegedAt } from '../unprivileged.js'
+import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { unprivilegedAt } from '../unprivileged.ts'
 
 const POLL_MS = 11_000
 

@@ -1,8 +1,8 @@
 /** The member list. The checks share their ensembles, so integration/members/reconfigure.test.ts has the changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const membersSuite = suite('Client, members', ({ bench, it }) => {
   it('memberList, memberList$: list the members, also under a chroot', async () => {

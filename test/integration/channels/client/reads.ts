@@ -1,10 +1,10 @@
 /** Reads, and how new their answers are. */
 
 import { expect } from 'chai'
-import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 export const readsSuite = suite('Client, reads', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type Client, type ClientOptions, op, type Stat, text } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, type ClientOptions, op, type Stat, text } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 export const sessionsSuite = suite('Client, sessions', ({ bench, it, beforeEach }) => {
   let other: Client<string>

@@ -1,13 +1,13 @@
 /** A client with `wait: false`, in a process that has no quorum. */
 
 import { expect } from 'chai'
-import { type ClientOptions, digestOf, json, Permission, settings } from '../../../../lib/index.js'
-import { Latch, Lock } from '../../../../lib/recipes/index.js'
-import type { Ensemble } from '../../../../lib/testing/index.js'
-import { record, watched } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
+import { type ClientOptions, digestOf, json, Permission, settings } from '../../../../lib/index.ts'
+import { Latch, Lock } from '../../../../lib/recipes/index.ts'
+import type { Ensemble } from '../../../../lib/testing/index.ts'
+import { record, watched } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
 
 /** Longer than every timeout of the client. */
 const OUTAGE_MS = 120_000

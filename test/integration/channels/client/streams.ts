@@ -1,10 +1,10 @@
 /** States and events, while the ensemble works. sessions.ts has them under faults. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type Client, iterate, op, text } from '../../../../lib/index.js'
-import { record, upTo } from '../../../support/peers/observations.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
+import { type Client, iterate, op, text } from '../../../../lib/index.ts'
+import { record, upTo } from '../../../support/peers/observations.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
 
 export const streamsSuite = suite('Client, streams', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

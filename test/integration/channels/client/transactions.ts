@@ -1,11 +1,11 @@
 /** `multi` and `transact`: all or nothing, and which changes of other clients are conflicts. */
 
 import { expect } from 'chai'
-import { type Client, op, type TransactionView, text } from '../../../../lib/index.js'
-import { record, resultOf, upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
+import { type Client, op, type TransactionView, text } from '../../../../lib/index.ts'
+import { record, resultOf, upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
 
 export const transactionsSuite = suite('Client, transactions', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

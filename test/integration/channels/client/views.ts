@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type Client, json, op, text } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, json, op, text } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 export const viewsSuite = suite('Client, views', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

@@ -1,10 +1,10 @@
 /** Writes of one znode: their results, their options and their refusals. */
 
 import { expect } from 'chai'
-import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.js'
-import { record, upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.ts'
+import { record, upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type ChangeRecord, type Client, op, text } from '../../../../lib/index.js'
-import { record, resultOf } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
+import { type ChangeRecord, type Client, op, text } from '../../../../lib/index.ts'
+import { record, resultOf } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
 
 export const pastSuite = suite('Client, past', ({ bench, it, simulated, beforeEach }) => {
   let zk: Client<string>

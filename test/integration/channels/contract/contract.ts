@@ -4,12 +4,12 @@
  * Process 1 observes, 3 owns the states, and 2 writes.
  */
 import { expect } from 'chai'
-import { type Client, hasCode, json, op } from '../../../../lib/index.js'
-import { Topic } from '../../../../lib/recipes/index.js'
-import { type Recording, record } from '../../../support/peers/observations.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
-import { type Row, rows, type Seen, type Zk } from './streams.js'
+import { type Client, hasCode, json, op } from '../../../../lib/index.ts'
+import { Topic } from '../../../../lib/recipes/index.ts'
+import { type Recording, record } from '../../../support/peers/observations.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
+import { type Row, rows, type Seen, type Zk } from './streams.ts'
 
 interface Observed extends Recording<Seen> {
   readonly name: string

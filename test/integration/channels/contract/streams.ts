@@ -3,7 +3,7 @@
  * emits. So one check fits all rows: 2 is the whole state, 0 is none of it, and 1 is half a transaction.
  */
 import { defer, map, type Observable, scan, switchMap } from 'rxjs'
-import { type Client, type Mirror, op, settings, sharedMap, sharedValue } from '../../../../lib/index.js'
+import { type Client, type Mirror, op, settings, sharedMap, sharedValue } from '../../../../lib/index.ts'
 import {
   Barrier,
   Counter,
@@ -18,8 +18,8 @@ import {
   ReadWriteLock,
   Schedule,
   Semaphore,
-} from '../../../../lib/recipes/index.js'
-import { aborted } from '../../../support/peers/observations.js'
+} from '../../../../lib/recipes/index.ts'
+import { aborted } from '../../../support/peers/observations.ts'
 
 export type Zk = Client<unknown>
 

@@ -1,10 +1,10 @@
 /** Mirrors beside other processes: whole transactions, own writes, and faults. */
 import { expect } from 'chai'
-import { json, makeCodec, op } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
-import { unprivilegedAt } from '../unprivileged.js'
+import { json, makeCodec, op } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
+import { unprivilegedAt } from '../unprivileged.ts'
 
 export const consistencySuite = suite('mirrors of an ensemble', ({ bench, it, simulated }) => {
   it('W14: an awaited write is in the mirror of its client', async () => {

@@ -1,11 +1,11 @@
 /** Mirrors and settings whose own path an ACL hides. */
 import { expect } from 'chai'
-import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, settings, text } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
-import { unprivilegedAt } from '../unprivileged.js'
+import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, settings, text } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
+import { unprivilegedAt } from '../unprivileged.ts'
 
 const POLL_MS = 10_500
 const hidden = { acl: CREATOR_ALL_ACL }

@@ -1,10 +1,10 @@
 /** What a mirror shows, and when its streams emit. */
 
 import { expect } from 'chai'
-import { type Client, type Codec, json, type Mirror, makeCodec, text } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { type Client, type Codec, json, type Mirror, makeCodec, text } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 interface Gateway {
   retries: number

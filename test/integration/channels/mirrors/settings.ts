@@ -1,9 +1,9 @@
 /** Settings merged from defaults, tree and environment. */
 import { expect } from 'chai'
 import { z } from 'zod'
-import { type Client, settings, text } from '../../../../lib/index.js'
-import { record } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import { type Client, settings, text } from '../../../../lib/index.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {
   let zk: Client<string>

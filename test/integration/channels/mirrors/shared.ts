@@ -1,10 +1,10 @@
 /** Shared values and maps beside other processes. */
 import { expect } from 'chai'
-import { op, sharedMap, sharedValue } from '../../../../lib/index.js'
-import { Lock, Semaphore } from '../../../../lib/recipes/index.js'
-import { record, upTo } from '../../../support/peers/observations.js'
-import { rejectionOf } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
+import { op, sharedMap, sharedValue } from '../../../../lib/index.ts'
+import { Lock, Semaphore } from '../../../../lib/recipes/index.ts'
+import { record, upTo } from '../../../support/peers/observations.ts'
+import { rejectionOf } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
 
 export const sharedSuite = suite('shared values and maps', ({ bench, it, simulated }) => {
   const clients = () => Promise.all([1, 2, 3].map(id => bench.client(id)))

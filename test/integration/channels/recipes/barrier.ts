@@ -1,9 +1,9 @@
 /** The barrier: which waits it blocks, and what a crash changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Barrier } from '../../../../lib/recipes/index.js'
-import { resultOf, watched } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import { Barrier } from '../../../../lib/recipes/index.ts'
+import { resultOf, watched } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const barrierSuite = suite('Barrier', ({ bench, it }) => {
   const barrierAt = async (id: number) => new Barrier(await bench.client(id), '/barriers/a')

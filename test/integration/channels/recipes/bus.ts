@@ -1,8 +1,8 @@
 /** Bus: the instances find each other over any channel, and then talk directly (K15, K16). */
 import { expect } from 'chai'
-import { json } from '../../../../lib/index.js'
-import { Bus } from '../../../../lib/recipes/index.js'
-import { suite } from '../suite.js'
+import { json } from '../../../../lib/index.ts'
+import { Bus } from '../../../../lib/recipes/index.ts'
+import { suite } from '../suite.ts'
 
 export const busSuite = suite('Bus', ({ bench, it, beforeEach, afterEach }) => {
   let buses: Bus<unknown>[] = []

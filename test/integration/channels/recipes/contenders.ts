@@ -1,8 +1,8 @@
 /** What the suites of locks and semaphores share. */
-import type { Client } from '../../../../lib/index.js'
-import type { Lease } from '../../../../lib/recipes/index.js'
-import { watched } from '../../../support/peers/observations.js'
-import type { Bench } from '../bench.js'
+import type { Client } from '../../../../lib/index.ts'
+import type { Lease } from '../../../../lib/recipes/index.ts'
+import { watched } from '../../../support/peers/observations.ts'
+import type { Bench } from '../bench.ts'
 
 /** Starts the acquisitions in this order, on members 1 to 3 in turn. Returns what each contender got so far. */
 export async function inOrder<Wish>(

@@ -1,12 +1,12 @@
 /** Counter and id allocator: every addition counts once, and no id is given twice (C19). */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import type { Client } from '../../../../lib/index.js'
-import { text, type ZooKeeperError } from '../../../../lib/index.js'
-import { Counter, IdAllocator } from '../../../../lib/recipes/index.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { loseAnswers } from './lost-answers.js'
+import type { Client } from '../../../../lib/index.ts'
+import { text, type ZooKeeperError } from '../../../../lib/index.ts'
+import { Counter, IdAllocator } from '../../../../lib/recipes/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 const PATH = '/counters/a'
 const MINUTE_MS = 60_000

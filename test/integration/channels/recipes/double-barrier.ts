@@ -1,9 +1,9 @@
 /** The double barrier: rounds, members that die or come late, and those of other libraries. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { DoubleBarrier, type Lease } from '../../../../lib/recipes/index.js'
-import { contentOf, resultOf, watched } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import { DoubleBarrier, type Lease } from '../../../../lib/recipes/index.ts'
+import { contentOf, resultOf, watched } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
   const memberAt = async (id: number) =>

@@ -1,10 +1,10 @@
 /** Groups: membership, profiles, and the effects of expiry and of other clients. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { raw, text } from '../../../../lib/index.js'
-import { Group, type GroupMember } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import type { Client } from '../../../../lib/index.ts'
+import { raw, text } from '../../../../lib/index.ts'
+import { Group, type GroupMember } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
   /** The lists that an observer has seen. */

@@ -1,10 +1,10 @@
 /** The latch: each part counts once, even if its answer is lost. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Latch } from '../../../../lib/recipes/index.js'
-import { resultOf, watched } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { loseAnswers } from './lost-answers.js'
+import { Latch } from '../../../../lib/recipes/index.ts'
+import { resultOf, watched } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 export const latchSuite = suite('Latch', ({ bench, it }) => {
   const latchAt = async (id: number, count = 3) => new Latch(await bench.client(id), '/latches/a', { count })

@@ -1,10 +1,10 @@
 /** Leadership: one leader, what its function's end means, graceful stops, loss, and other layouts. */
 import { expect } from 'chai'
-import { text } from '../../../../lib/index.js'
-import { type LeadOptions, type Lease, lead, leader$ } from '../../../../lib/recipes/index.js'
-import { contentOf, resultOf } from '../../../support/peers/observations.js'
-import { expected } from '../differences.js'
-import { suite } from '../suite.js'
+import { text } from '../../../../lib/index.ts'
+import { type LeadOptions, type Lease, lead, leader$ } from '../../../../lib/recipes/index.ts'
+import { contentOf, resultOf } from '../../../support/peers/observations.ts'
+import { expected } from '../differences.ts'
+import { suite } from '../suite.ts'
 
 export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) => {
   /** The leaders, as their functions see them: `+` at the start of a term and `-` at its end. */

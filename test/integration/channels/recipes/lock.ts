@@ -1,11 +1,11 @@
 /** The lock: order, limits, loss, and what is left in the tree. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Client, ZooKeeperError } from '../../../../lib/index.js'
-import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import { contentOf, resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { tryAcrossExpiry } from './contenders.js'
+import { Client, ZooKeeperError } from '../../../../lib/index.ts'
+import { type Lease, Lock } from '../../../../lib/recipes/index.ts'
+import { contentOf, resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { tryAcrossExpiry } from './contenders.ts'
 
 export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
   const lockAt = async (id: number, name = `${id}`) => new Lock(await bench.client(id), '/locks/a', { name })

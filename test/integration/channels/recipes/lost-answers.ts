@@ -1,7 +1,7 @@
 /** Loses answers of a client: the call takes effect, and its caller gets CONNECTION_LOSS. */
-import type { Client } from '../../../../lib/index.js'
-import { ZooKeeperError } from '../../../../lib/index.js'
-import { shareStubsWithRecipes } from '../../../support/peers/one-view.js'
+import type { Client } from '../../../../lib/index.ts'
+import { ZooKeeperError } from '../../../../lib/index.ts'
+import { shareStubsWithRecipes } from '../../../support/peers/one-view.ts'
 
 /**
  * Loses the answers to the next `times` calls of `method`, on this client and on its views with another codec. Returns

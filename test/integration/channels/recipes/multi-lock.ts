@@ -1,10 +1,10 @@
 /** MultiLock: all of its locks or none, without deadlock (K14). */
 import { expect } from 'chai'
-import { op } from '../../../../lib/index.js'
-import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { loseAnswers } from './lost-answers.js'
+import { op } from '../../../../lib/index.ts'
+import { Lock, MultiLock } from '../../../../lib/recipes/index.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 const [A, B, C] = ['/locks/a', '/locks/b', '/locks/deep/c']
 

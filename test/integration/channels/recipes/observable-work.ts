@@ -1,7 +1,7 @@
 /** Work that is an observable: `run$`, `lead$`, and the recipes that subscribe to it (K19). */
 import { expect } from 'chai'
 import { concatMap, defer, fromEvent, lastValueFrom, Observable, of, Subject, takeUntil, throwError } from 'rxjs'
-import { json } from '../../../../lib/index.js'
+import { json } from '../../../../lib/index.ts'
 import {
   Bus,
   type Lease,
@@ -13,9 +13,9 @@ import {
   ReadWriteLock,
   Schedule,
   Semaphore,
-} from '../../../../lib/recipes/index.js'
-import { contentOf, record, resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+} from '../../../../lib/recipes/index.ts'
+import { contentOf, record, resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const observableWorkSuite = suite('observable work', ({ bench, it, simulated }) => {
   /** `+` for each subscription, and `-` for its end. */

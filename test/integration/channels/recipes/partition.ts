@@ -2,9 +2,9 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
 import { firstValueFrom } from 'rxjs'
-import type { Client, ZooKeeperError } from '../../../../lib/index.js'
-import { type Lease, Partition, type Shares } from '../../../../lib/recipes/index.js'
-import { suite } from '../suite.js'
+import type { Client, ZooKeeperError } from '../../../../lib/index.ts'
+import { type Lease, Partition, type Shares } from '../../../../lib/recipes/index.ts'
+import { suite } from '../suite.ts'
 
 /** A member that records the shares that it holds. */
 interface Member {

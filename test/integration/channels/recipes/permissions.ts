@@ -1,10 +1,10 @@
 /** Recipes of a client that may write to its own subtree only, as on an ensemble that several teams share. */
 import { expect } from 'chai'
-import { type Client, READ_ACL_UNSAFE } from '../../../../lib/index.js'
-import { Barrier, Counter, DoubleBarrier, Group, Latch, Lock, Queue, Semaphore } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { unprivilegedAt } from '../unprivileged.js'
+import { type Client, READ_ACL_UNSAFE } from '../../../../lib/index.ts'
+import { Barrier, Counter, DoubleBarrier, Group, Latch, Lock, Queue, Semaphore } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { unprivilegedAt } from '../unprivileged.ts'
 
 const uses: Record<string, (zk: Client<string>, path: string) => Promise<unknown>> = {
   Barrier: (zk, path) => new Barrier(zk, path).set(),

@@ -1,10 +1,10 @@
 /** A persistent node: recreation, changes, deletion, and its reported presence. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { json, type ZooKeeperError } from '../../../../lib/index.js'
-import { PersistentNode } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import type { Client } from '../../../../lib/index.ts'
+import { json, type ZooKeeperError } from '../../../../lib/index.ts'
+import { PersistentNode } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulated, beforeEach }) => {
   let other: Client<unknown>

@@ -1,12 +1,12 @@
 /** The queue when takers die, sessions expire and answers are lost. */
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { json, op, raw, ZooKeeperError } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { shareStubsWithRecipes } from '../../../support/peers/one-view.js'
-import { suite } from '../suite.js'
-import { queuesOn } from './queues.js'
+import { json, op, raw, ZooKeeperError } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { shareStubsWithRecipes } from '../../../support/peers/one-view.ts'
+import { suite } from '../suite.ts'
+import { queuesOn } from './queues.ts'
 
 export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simulated }) => {
   const { queueAt, drain } = queuesOn(bench)

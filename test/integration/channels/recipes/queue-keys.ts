@@ -1,11 +1,11 @@
 /** The queue: items with a key, the calls of an operator, and a concurrency that changes. */
 import { expect } from 'chai'
 import { BehaviorSubject } from 'rxjs'
-import { json, op } from '../../../../lib/index.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { suite } from '../suite.js'
-import { queuesOn } from './queues.js'
+import { json, op } from '../../../../lib/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { suite } from '../suite.ts'
+import { queuesOn } from './queues.ts'
 
 const ROOT = '/queues/a'
 const HOUR_MS = 3_600_000

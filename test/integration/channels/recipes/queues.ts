@@ -1,6 +1,6 @@
-import { json, type ZooKeeperError } from '../../../../lib/index.js'
-import { Queue, type QueueOptions } from '../../../../lib/recipes/index.js'
-import type { Bench } from '../bench.js'
+import { json, type ZooKeeperError } from '../../../../lib/index.ts'
+import { Queue, type QueueOptions } from '../../../../lib/recipes/index.ts'
+import type { Bench } from '../bench.ts'
 
 export function queuesOn(bench: Bench) {
   const queueAt = async (id: number, options: QueueOptions = {}) =>

@@ -1,9 +1,9 @@
 /** RateLimiter: one limit for all processes, in any window (K12). */
 import { expect } from 'chai'
-import { RateLimiter, type RateLimiterOptions } from '../../../../lib/recipes/index.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { loseAnswers } from './lost-answers.js'
+import { RateLimiter, type RateLimiterOptions } from '../../../../lib/recipes/index.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 const PATH = '/limits/api'
 const HOUR_MS = 3_600_000

@@ -1,10 +1,10 @@
 /** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Lock, lead, leader$, MultiLock, ReadWriteLock } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { held, inOrder } from './contenders.js'
+import { Lock, lead, leader$, MultiLock, ReadWriteLock } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { held, inOrder } from './contenders.ts'
 
 export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
   const lockAt = async (id: number) => new ReadWriteLock(await bench.client(id), '/locks/rw', { name: `${id}` })

@@ -1,10 +1,10 @@
 /** Schedules: which process runs, when, and what interruptions do. Virtual time begins on 2023-11-14, 22:13:20 UTC. */
 import { expect } from 'chai'
 import { BehaviorSubject, type Observable } from 'rxjs'
-import { raw, text } from '../../../../lib/index.js'
-import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
+import { raw, text } from '../../../../lib/index.ts'
+import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
 
 const HALF_MINUTES = '0,30 * * * * *'
 const SECONDS = '* * * * * *'

@@ -1,12 +1,12 @@
 /** The semaphore: how many hold it, in which order, and what is left when holders and answers are lost. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Client, type ZooKeeperError } from '../../../../lib/index.js'
-import { Lock, type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
-import { contentOf, resultOf } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { held, inOrder, tryAcrossExpiry } from './contenders.js'
-import { loseAnswers } from './lost-answers.js'
+import { Client, type ZooKeeperError } from '../../../../lib/index.ts'
+import { Lock, type PermitOptions, Semaphore } from '../../../../lib/recipes/index.ts'
+import { contentOf, resultOf } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { held, inOrder, tryAcrossExpiry } from './contenders.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 const CURATOR = '_c_00000000-0000-4000-a000-000000000000'
 

@@ -1,10 +1,10 @@
 /** Topic: every subscriber gets each message once and in one order, or a gap (K13). */
 import { expect } from 'chai'
-import { json } from '../../../../lib/index.js'
-import { Topic, type TopicOptions, type TopicRecord } from '../../../../lib/recipes/index.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { suite } from '../suite.js'
-import { loseAnswers } from './lost-answers.js'
+import { json } from '../../../../lib/index.ts'
+import { Topic, type TopicOptions, type TopicRecord } from '../../../../lib/recipes/index.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
+import { suite } from '../suite.ts'
+import { loseAnswers } from './lost-answers.ts'
 
 const PATH = '/topics/a'
 

@@ -6,12 +6,12 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { text } from '../../../../lib/index.js'
-import { vivarium } from '../../../support/command-line.js'
-import { znodesIn } from '../../../support/peers/backups.js'
-import { refused } from '../../../support/refusal.js'
-import { testFolder } from '../../../support/temporary-folders.js'
-import { here, openMember, SECRET } from './fleet.js'
+import { text } from '../../../../lib/index.ts'
+import { vivarium } from '../../../support/command-line.ts'
+import { znodesIn } from '../../../support/peers/backups.ts'
+import { refused } from '../../../support/refusal.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
+import { here, openMember, SECRET } from './fleet.ts'
 
 describe('the golden store of 0.13 with a journal', function () {
   this.timeout(30_000)

@@ -2,7 +2,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Peer, sharedMap } from '../../../../lib/index.js'
+import { Peer, sharedMap } from '../../../../lib/index.ts'
 
 const dataDir = fileURLToPath(new URL('directory', import.meta.url))
 {

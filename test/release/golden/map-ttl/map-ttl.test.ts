@@ -2,10 +2,10 @@
 import { cp } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { copyFromEnsemble } from '../../../../lib/cli/migration/ensemble-reader.js'
-import { withoutExpired } from '../../../../lib/cli/migration/expired-entries.js'
-import { Peer, text } from '../../../../lib/index.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { copyFromEnsemble } from '../../../../lib/cli/migration/ensemble-reader.ts'
+import { withoutExpired } from '../../../../lib/cli/migration/expired-entries.ts'
+import { Peer, text } from '../../../../lib/index.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe("the golden directory of a map's ttl", function () {
   this.timeout(60_000)

@@ -1,9 +1,9 @@
 /** The reports and queries of consumers as release 0.5 sends them. Its clients and members run beside later ones. */
 import { expect } from 'chai'
-import { json } from '../../../../lib/index.js'
-import { jsonFrames } from '../../../../lib/platform/transport/json-frame.js'
-import { decodeReportFrame } from '../../../../lib/platform/transport/report-frame.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { json } from '../../../../lib/index.ts'
+import { jsonFrames } from '../../../../lib/platform/transport/json-frame.ts'
+import { decodeReportFrame } from '../../../../lib/platform/transport/report-frame.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 
 const CONSUMER = {
   ...{ kind: 'settings', path: '/config', service: 'orders', release: '0.5.0', newest: { name: '', version: 3 } },

@@ -1,15 +1,15 @@
 /** The bytes of a znode history in a snapshot and in a store, and how the layers of a backup add up. */
 import { expect } from 'chai'
-import { appendixOf, StoredHistory } from '../../../../lib/fleet/store/uploads/stored-history.js'
-import { decodeAuthor, encodeAuthor } from '../../../../lib/model/author.js'
-import { decodeHistory, encodeHistory } from '../../../../lib/model/codec/history-image.js'
-import { piecesOf, statesIn } from '../../../../lib/model/codec/history-piece.js'
-import { encodeMessage } from '../../../../lib/model/codec/message-codec.js'
-import { sessionIdFromWords } from '../../../../lib/model/ids.js'
-import type { HistoryImage } from '../../../../lib/model/tree/history-piece.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { adopted, historyLimits } from '../../../../lib/storage/znode-history.js'
-import { beforeAppendix, concatenated, fromParts } from '../../../../lib/store/backup-parts.js'
+import { appendixOf, StoredHistory } from '../../../../lib/fleet/store/uploads/stored-history.ts'
+import { decodeAuthor, encodeAuthor } from '../../../../lib/model/author.ts'
+import { decodeHistory, encodeHistory } from '../../../../lib/model/codec/history-image.ts'
+import { piecesOf, statesIn } from '../../../../lib/model/codec/history-piece.ts'
+import { encodeMessage } from '../../../../lib/model/codec/message-codec.ts'
+import { sessionIdFromWords } from '../../../../lib/model/ids.ts'
+import type { HistoryImage } from '../../../../lib/model/tree/history-piece.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { adopted, historyLimits } from '../../../../lib/storage/znode-history.ts'
+import { beforeAppendix, concatenated, fromParts } from '../../../../lib/store/backup-parts.ts'
 
 /** An upload of the text `tree`, with `imageOf(1, [2, 3])` as its appendix. */
 const UPLOAD =

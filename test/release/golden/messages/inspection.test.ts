@@ -1,8 +1,8 @@
 /** The lists that release 0.6 adds for the admin page. A page may read them from a member of another release. */
 import { expect } from 'chai'
-import { json } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { json } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 const whole = (...rows: unknown[]) => ({ rows, total: rows.length, partial: false })
 

@@ -1,7 +1,7 @@
 /** What a link without TLS sends, for a fixed secret, fixed nonces and a fixed key exchange. */
 import { expect } from 'chai'
-import { FrameCipher } from '../../../../transports/tcp/frame-cipher.js'
-import { SharedSecret } from '../../../../transports/tcp/shared-secret.js'
+import { FrameCipher } from '../../../../transports/tcp/frame-cipher.ts'
+import { SharedSecret } from '../../../../transports/tcp/shared-secret.ts'
 
 const secret = new SharedSecret(Buffer.from('the secret of this test'))
 const filled = (length: number, byte: number) => Buffer.alloc(length, byte)

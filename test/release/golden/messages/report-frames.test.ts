@@ -1,6 +1,6 @@
 /** The frames by which a member tells the others how much room its container has, and what its clock shows. */
 import { expect } from 'chai'
-import { decodeReportFrame, encodeReportFrame } from '../../../../lib/platform/transport/report-frame.js'
+import { decodeReportFrame, encodeReportFrame } from '../../../../lib/platform/transport/report-frame.ts'
 
 const frameOf = (json: string) => Buffer.concat([Buffer.from('564956410a01', 'hex'), Buffer.from(json)])
 

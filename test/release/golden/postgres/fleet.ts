@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Peer, text } from '../../../../lib/index.js'
-import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
-import { PostgresServer } from '../../../faults/stores/postgres-server.js'
+import { Peer, text } from '../../../../lib/index.ts'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
+import { PostgresServer } from '../../../faults/stores/postgres-server.ts'
 
 export const here = import.meta.dirname
 

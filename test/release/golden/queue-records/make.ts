@@ -1,8 +1,8 @@
 /** Makes the golden directory, once: node --import tsx test/release/golden/queue-records/make.ts */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Peer, text } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
+import { Peer, text } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
 
 const dataDir = join(import.meta.dirname, 'directory')
 {

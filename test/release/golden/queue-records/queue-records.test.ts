@@ -2,9 +2,9 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, text } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { Peer, text } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe("the golden directory of a queue's records", function () {
   this.timeout(60_000)

@@ -1,9 +1,9 @@
 /** The znodes of a queue's keys and of its pause, as release 0.12 writes them. */
 import { expect } from 'chai'
-import { text } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { refused } from '../../../support/refusal.js'
+import { text } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { refused } from '../../../support/refusal.ts'
 
 const KEY = 'album 7'
 const HASH = 'lIkt2PZTcvIgRC5euli2-M'

@@ -1,9 +1,9 @@
 /** The record of a returned item, as release 0.6 writes it, and with the fields that 0.13 has added. */
 import { expect } from 'chai'
-import { op, text } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { upTo } from '../../../support/peers/observations.js'
+import { op, text } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
 
 const ENTRY = '/jobs/entries/entry-100-0000000000'
 const LEASE = `${ENTRY}/lease`

@@ -6,9 +6,9 @@ import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { start } from '../../../../lib/index.js'
-import { vivarium } from '../../../support/command-line.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { start } from '../../../../lib/index.ts'
+import { vivarium } from '../../../support/command-line.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 describe('a golden store whose secret file is not UTF-8', function () {
   this.timeout(60_000)

@@ -1,11 +1,11 @@
 /** The index of a store whose leader has crashed while it wrote a base. Never change these bytes. */
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import { systemClock } from '../../../../lib/platform/clock.js'
-import { BackupObjects } from '../../../../lib/store/backup-objects.js'
-import { EncryptedStore } from '../../../../lib/store/encrypted-store.js'
-import { openStore } from '../../../../lib/store/open-store.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { systemClock } from '../../../../lib/platform/clock.ts'
+import { BackupObjects } from '../../../../lib/store/backup-objects.ts'
+import { EncryptedStore } from '../../../../lib/store/encrypted-store.ts'
+import { openStore } from '../../../../lib/store/open-store.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 /** {"nextId":7,"garbage":[{"id":6,"parts":1,"mayHaveMore":true,"isReserved":true,"dueAt":23}]} */
 const INDEX =

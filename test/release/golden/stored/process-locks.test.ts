@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { FileProcesses } from '../../../../lib/store/file/file-processes.js'
-import { testFolder } from '../../../support/temporary-folders.js'
+import { FileProcesses } from '../../../../lib/store/file/file-processes.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
 
 const ID = '042-0123456789abcdef'
 const OF_0_12 = ' 7d1f3c52-9a4e-4b0d-8c6f-2e5a1b9d0c47'

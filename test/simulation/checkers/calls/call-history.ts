@@ -5,13 +5,13 @@
  * - Calls that are outstanding then count as lost: their outcome is unknown.
  */
 
-import type { MultiStep, Request } from '../../../../lib/model/messages/request.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import type { Call, ClientEvent } from '../../world/simulated-client.js'
-import type { World, WorldObserver } from '../../world/world.js'
-import { Violation } from '../violation.js'
-import { checkLinearizable, type HistoryCall, type SearchResult } from './linearizability.js'
+import type { MultiStep, Request } from '../../../../lib/model/messages/request.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import type { Call, ClientEvent } from '../../world/simulated-client.ts'
+import type { World, WorldObserver } from '../../world/world.ts'
+import { Violation } from '../violation.ts'
+import { checkLinearizable, type HistoryCall, type SearchResult } from './linearizability.ts'
 
 const CALLS_MAX = 150
 const STATES_MAX = 5000

@@ -4,17 +4,17 @@
  * - That state is committed, and not older than what the client had seen.
  */
 
-import type { Request } from '../../../../lib/model/messages/request.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import type { Acl } from '../../../../lib/model/tree/acl.js'
-import { Permission } from '../../../../lib/model/tree/acl.js'
-import { isAfter, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import type { Call } from '../../world/simulated-client.js'
-import { zxidKey } from '../../world/zxid-key.js'
-import type { Ledger } from '../ledger.js'
-import { Violation } from '../violation.js'
-import { mayDo, stored } from './model-access.js'
-import type { ModelTree } from './model-tree.js'
+import type { Request } from '../../../../lib/model/messages/request.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import type { Acl } from '../../../../lib/model/tree/acl.ts'
+import { Permission } from '../../../../lib/model/tree/acl.ts'
+import { isAfter, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import type { Call } from '../../world/simulated-client.ts'
+import { zxidKey } from '../../world/zxid-key.ts'
+import type { Ledger } from '../ledger.ts'
+import { Violation } from '../violation.ts'
+import { mayDo, stored } from './model-access.ts'
+import type { ModelTree } from './model-tree.ts'
 
 export function isRefusedEagerly(ledger: Ledger, request: Request, zxid: Zxid, response: Response): boolean {
   if (!ledger.world.protocol.eagerAclCheck || !sameZxid(zxid, ZERO) || response.kind !== 'error') return false

@@ -7,9 +7,9 @@
  * Sources: Wing and Gong, "Testing and verifying concurrent objects"; Lowe, "Testing for linearizability" (seen
  * states).
  */
-import type { SyncRequest } from '../../../../lib/model/messages/request.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import { answerTo, type ReadCall, SmallTree, type WriteCall } from './small-tree.js'
+import type { SyncRequest } from '../../../../lib/model/messages/request.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import { answerTo, type ReadCall, SmallTree, type WriteCall } from './small-tree.ts'
 
 export interface HistoryCall {
   readonly session: string

@@ -2,7 +2,7 @@
  * Access checks written from the documentation, independent of core/tree/access.ts and the schemes of auth/.
  * It has only the schemes that acl-workload.ts uses. Addresses are compared as bit strings.
  */
-import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
 
 export function mayDo(acl: Acl, identities: Identities, wanted: number): boolean {
   if (acl.length === 0 || identities.some(({ scheme }) => scheme === 'super')) return true

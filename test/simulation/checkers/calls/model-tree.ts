@@ -4,17 +4,17 @@
  * It has no txns, overlays or replicas, so it is independent of the core.
  */
 
-import type { ReplyCode } from '../../../../lib/model/errors.js'
-import type { CreateRequest, MultiStep, SetAclRequest, WriteRequest } from '../../../../lib/model/messages/request.js'
+import type { ReplyCode } from '../../../../lib/model/errors.ts'
+import type { CreateRequest, MultiStep, SetAclRequest, WriteRequest } from '../../../../lib/model/messages/request.ts'
 import {
   type Acl,
   type Identities,
   OPEN_ACL_UNSAFE,
   Permission,
   READ_ACL_UNSAFE,
-} from '../../../../lib/model/tree/acl.js'
-import { mayDo, stored } from './model-access.js'
-import { ModelQuotas } from './model-quotas.js'
+} from '../../../../lib/model/tree/acl.ts'
+import { mayDo, stored } from './model-access.ts'
+import { ModelQuotas } from './model-quotas.ts'
 
 export interface ModelZnode {
   readonly data: Uint8Array | null

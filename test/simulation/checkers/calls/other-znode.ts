@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { CONFIG_PATH } from '../../../../lib/core/tree/digest.js'
+import { CONFIG_PATH } from '../../../../lib/core/tree/digest.ts'
 
 type Znodes<Znode> = ReadonlyMap<string, Znode>
 

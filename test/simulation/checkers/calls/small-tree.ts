@@ -3,8 +3,8 @@
  * Answers are lines of text, both those that clients got and those that are expected.
  * It is the third definition of the operations, after core/tree and model-tree.ts.
  */
-import type { CreateRequest, MultiStep, Request } from '../../../../lib/model/messages/request.js'
-import type { Response, StepResponse } from '../../../../lib/model/messages/response.js'
+import type { CreateRequest, MultiStep, Request } from '../../../../lib/model/messages/request.ts'
+import type { Response, StepResponse } from '../../../../lib/model/messages/response.ts'
 
 export type WriteCall = Extract<Request, { readonly kind: 'create' | 'setData' | 'delete' | 'multi' | 'closeSession' }>
 export type ReadCall = Extract<Request, { readonly kind: 'getData' | 'exists' | 'getChildren' }>

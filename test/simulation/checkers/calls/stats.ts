@@ -2,11 +2,11 @@
  * C12: the fields of a Stat agree with the znode and with each other after every change. The time of txns never goes
  * back. K1: neither does their fence.
  */
-import { fenceOf } from '../../../../lib/model/fence.js'
-import { sessionOf } from '../../../../lib/model/tree/znode.js'
-import { formatZxid, isAfter } from '../../../../lib/model/zxid.js'
-import type { Committed, Ledger, LedgerListener } from '../ledger.js'
-import { Violation } from '../violation.js'
+import { fenceOf } from '../../../../lib/model/fence.ts'
+import { sessionOf } from '../../../../lib/model/tree/znode.ts'
+import { formatZxid, isAfter } from '../../../../lib/model/zxid.ts'
+import type { Committed, Ledger, LedgerListener } from '../ledger.ts'
+import { Violation } from '../violation.ts'
 
 export class StatChecker implements LedgerListener {
   readonly #ledger: Ledger

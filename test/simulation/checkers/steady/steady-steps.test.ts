@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { PeerCore } from '../../../../lib/core/peer.js'
-import { SteadyState } from '../../../../lib/core/steady-state.js'
-import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
-import { run } from '../../run.js'
-import { modes, type ScenarioChange } from '../../scenario.js'
+import { PeerCore } from '../../../../lib/core/peer.ts'
+import { SteadyState } from '../../../../lib/core/steady-state.ts'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.ts'
+import { run } from '../../run.ts'
+import { modes, type ScenarioChange } from '../../scenario.ts'
 
 /** Compares a run without the checker's extra steps with one in which every step has its housekeeping. */
 function expectEqualRuns(seed: number, scenario?: ScenarioChange): number {

@@ -3,10 +3,10 @@
  * and has the housekeeping. That must have no effect: no message, no new status and no other wake-up.
  * steady-steps.test.ts shows that these extra steps change no run.
  */
-import type { Input, Now } from '../../../../lib/core/input.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { LinkId, PeerId } from '../../../../lib/model/ids.js'
-import { Violation } from '../violation.js'
+import type { Input, Now } from '../../../../lib/core/input.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { LinkId, PeerId } from '../../../../lib/model/ids.ts'
+import { Violation } from '../violation.ts'
 
 const ON_NO_LINK: Input = { kind: 'receiving', link: -1 as LinkId }
 

@@ -1,10 +1,10 @@
 /** A member whose volume is put back to a snapshot, and the events that must not be taken for that. */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../../lib/index.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { Piloted } from '../piloted.js'
-import { type Story, storeRun } from '../store/store-run.js'
-import { snapshotOf } from './snapshot-of.js'
+import type { PeerOptions } from '../../../../lib/index.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { Piloted } from '../piloted.ts'
+import { type Story, storeRun } from '../store/store-run.ts'
+import { snapshotOf } from './snapshot-of.ts'
 
 class Grown extends Piloted {
   constructor(options: Partial<PeerOptions> = {}) {

@@ -1,6 +1,6 @@
 /** Snapshots of the volume of a simulated machine. */
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
 
 /** Resolves with the function that puts the snapshot back. The machine must be down for both. */
 export async function snapshotOf(machine: VirtualPeer, target = machine): Promise<() => Promise<void>> {

@@ -1,8 +1,8 @@
 /** The platform below the pods, with discovery like a headless service that lags. */
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
-import { type Endpoint, isOpen, Platform, type Problem, type Trace } from '../platform.js'
-import type { RolloutScenario } from './rollout-scenario.js'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.ts'
+import { type Endpoint, isOpen, Platform, type Problem, type Trace } from '../platform.ts'
+import type { RolloutScenario } from './rollout-scenario.ts'
 
 export class Cluster extends Platform {
   readonly scenario: RolloutScenario

@@ -4,14 +4,14 @@
  * - No ensemble is founded while a copy of an earlier one exists, and no copy changes its ensemble (P8).
  * - A member that stops gets no vote (P13).
  */
-import type { CoreInitial } from '../../../../lib/host/open-peer.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../../../lib/model/members/member-list.js'
-import { sameZxid, ZERO } from '../../../../lib/model/zxid.js'
-import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { ListHistory } from '../list-history.js'
-import type { Cluster } from './cluster.js'
+import type { CoreInitial } from '../../../../lib/host/open-peer.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { votersOf } from '../../../../lib/model/members/ensemble-config.ts'
+import type { DynamicConfig } from '../../../../lib/model/members/member-list.ts'
+import { sameZxid, ZERO } from '../../../../lib/model/zxid.ts'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { ListHistory } from '../list-history.ts'
+import type { Cluster } from './cluster.ts'
 
 /** The leader hears of a stop, and proposes what it has decided before, within so many mean delays. */
 const NOTICE_DELAYS = 40

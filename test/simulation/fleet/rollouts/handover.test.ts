@@ -1,8 +1,8 @@
 /** The pause of writes in a rollout. Virtual time counts messages and timers, and no processor time. */
 import { expect } from 'chai'
-import type { Instance } from '../store/instance.js'
-import { storeRun } from '../store/store-run.js'
-import type { StoredFleet } from '../store/stored-fleet.js'
+import type { Instance } from '../store/instance.ts'
+import { storeRun } from '../store/store-run.ts'
+import type { StoredFleet } from '../store/stored-fleet.ts'
 
 /** The other instances write every 20 ms meanwhile. */
 async function longestWriteAtStop(fleet: StoredFleet, stopping: Instance): Promise<number> {

@@ -1,11 +1,11 @@
 /** One pod of a service that calls `Peer.open` with `join`. */
-import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import { Readiness } from '../../../../lib/monitoring/readiness.js'
-import { Supervised } from '../supervised.js'
-import type { Cluster } from './cluster.js'
-import type { Generations } from './generations.js'
-import type { Writers } from './writers.js'
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { Readiness } from '../../../../lib/monitoring/readiness.ts'
+import { Supervised } from '../supervised.ts'
+import type { Cluster } from './cluster.ts'
+import type { Generations } from './generations.ts'
+import type { Writers } from './writers.ts'
 
 /** How a process ends. After a loss of power, its connections stay open. */
 export type Stop = 'close' | 'leave' | 'crash' | 'loss of power'

@@ -1,10 +1,10 @@
 /** One run of rollouts from a seed. The peers have their default timeouts. */
-import { watchForUncaught } from '../../host/uncaught.js'
-import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
-import { Cluster } from './cluster.js'
-import { type RolloutScenario, rolloutScenarioOf } from './rollout-scenario.js'
-import { Rollouts } from './rollouts.js'
-import { Service } from './service.js'
+import { watchForUncaught } from '../../host/uncaught.ts'
+import type { FleetResult, FleetRunOptions } from '../fleet-run.ts'
+import { Cluster } from './cluster.ts'
+import { type RolloutScenario, rolloutScenarioOf } from './rollout-scenario.ts'
+import { Rollouts } from './rollouts.ts'
+import { Service } from './service.ts'
 
 /** No run takes this long, unless a call hangs. */
 const RUN_MAX_MS = 3_600_000

@@ -1,5 +1,5 @@
 /** The service, the platform and the rollouts that a seed stands for. */
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
 
 /**
  * - `statefulset`: each pod keeps its volume. Those from the fourth on are temporary.

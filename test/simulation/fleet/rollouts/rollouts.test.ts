@@ -1,7 +1,7 @@
 /** A mutant for each rule of rollouts. `npm run simulate:fleet -- --rollouts` runs random seeds. */
 import { expect } from 'chai'
-import { rolloutMutants } from './rollout-mutants.js'
-import { rolloutRun } from './rollout-run.js'
+import { rolloutMutants } from './rollout-mutants.ts'
+import { rolloutRun } from './rollout-run.ts'
 
 /** Any change of the code changes what a seed does, so the seeds after a mutant's own count too. */
 const SEEDS_TRIED = 60

@@ -3,12 +3,12 @@
  * - A rollout may begin before the last one has settled, unless it gives up the data of permanent members.
  * - When it ends, at least three pods are wanted.
  */
-import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
-import type { Cluster } from './cluster.js'
-import type { Generation } from './generations.js'
-import type { Pod } from './pod.js'
-import type { StepName } from './rollout-scenario.js'
-import { PERMANENT, type Service } from './service.js'
+import { votersOf } from '../../../../lib/model/members/ensemble-config.ts'
+import type { Cluster } from './cluster.ts'
+import type { Generation } from './generations.ts'
+import type { Pod } from './pod.ts'
+import type { StepName } from './rollout-scenario.ts'
+import { PERMANENT, type Service } from './service.ts'
 
 /** How far the signals of one step lie apart: from one instant to more than `closeTimeoutMs`. */
 const SKEWS_MS = [0, 5, 50, 500, 3000, 15_000]

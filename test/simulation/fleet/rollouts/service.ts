@@ -1,9 +1,9 @@
 /** The pods of one service, and what must hold once those that are wanted have started. */
-import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
-import type { Cluster } from './cluster.js'
-import { Generations } from './generations.js'
-import { Pod } from './pod.js'
-import { Writers } from './writers.js'
+import { votersOf } from '../../../../lib/model/members/ensemble-config.ts'
+import type { Cluster } from './cluster.ts'
+import { Generations } from './generations.ts'
+import { Pod } from './pod.ts'
+import { Writers } from './writers.ts'
 
 const WRITE_EVERY_MS = 1500
 /** A joining peer remembers an address for 30 s. */

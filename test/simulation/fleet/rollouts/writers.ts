@@ -2,13 +2,13 @@
  * The application of a service: its pods create znodes, and note each acknowledged one for their ensemble.
  * The fence of a write passes those of all earlier ones, also of an ensemble that is gone (J6).
  */
-import type { Client } from '../../../../lib/client/client.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { epochAt, fenceOf } from '../../../../lib/model/fence.js'
-import { zxidFromBigint } from '../../../../lib/model/zxid.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { Cluster } from './cluster.js'
-import type { Generations } from './generations.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { epochAt, fenceOf } from '../../../../lib/model/fence.ts'
+import { zxidFromBigint } from '../../../../lib/model/zxid.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import type { Cluster } from './cluster.ts'
+import type { Generations } from './generations.ts'
 
 /** A burst of elections takes an ensemble ahead of the clock by less. J6 promises nothing for it. */
 const BURST_EPOCHS = 30

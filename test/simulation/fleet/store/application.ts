@@ -3,21 +3,21 @@
  * can, and holds a third that is its own. A lock has one holder, and its fences grow (A8).
  */
 
-import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
-import type { Client } from '../../../../lib/client/client.js'
-import { durable } from '../../../../lib/client/durable.js'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import type { StartedClient } from '../../../../lib/start/started-client.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import type { Platform } from '../platform.js'
-import type { KeptWrites } from './kept-writes.js'
-import type { OutsideClient } from './outside-client.js'
-import type { Setting } from './setting.js'
-import type { StartedProcess } from './started-process.js'
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.ts'
+import type { Client } from '../../../../lib/client/client.ts'
+import { durable } from '../../../../lib/client/durable.ts'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { type Lease, Lock } from '../../../../lib/recipes/index.ts'
+import type { StartedClient } from '../../../../lib/start/started-client.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
+import type { Platform } from '../platform.ts'
+import type { KeptWrites } from './kept-writes.ts'
+import type { OutsideClient } from './outside-client.ts'
+import type { Setting } from './setting.ts'
+import type { StartedProcess } from './started-process.ts'
 
 /** What the application needs of its fleet. */
 interface Fleet extends Platform {

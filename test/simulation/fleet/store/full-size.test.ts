@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { storeMutants } from './store-mutants.js'
-import { storeRun } from './store-run.js'
-import { toThirty } from './stories/starts-and-stops.js'
-import { isLong, stories } from './stories/stories.js'
+import { storeMutants } from './store-mutants.ts'
+import { storeRun } from './store-run.ts'
+import { toThirty } from './stories/starts-and-stops.ts'
+import { isLong, stories } from './stories/stories.ts'
 
 /** Any change of the code changes what a seed does, so a mutant may need more than one. */
 const SEEDS = [1, 2, 3, 4, 5]

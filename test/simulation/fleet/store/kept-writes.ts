@@ -4,14 +4,14 @@
  * - Each new leader has every acknowledged write. Only a new ensemble after a crash may lack the last ones (A6).
  * - No leader lacks a write that has waited for the store, or that `durable()` has confirmed (A20).
  */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { bootstrapIdOf } from '../../../../lib/model/members/lineage.js'
-import { formatZxid, isAfter, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
-import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { Verdict } from '../../host/checkers/verdict.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { bootstrapIdOf } from '../../../../lib/model/members/lineage.ts'
+import { formatZxid, isAfter, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.ts'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import type { Verdict } from '../../host/checkers/verdict.ts'
 
 export interface Acknowledged {
   readonly path: string

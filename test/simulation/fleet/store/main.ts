@@ -4,13 +4,13 @@
  * - --story plays the scripted stories whose name has this text, each on the same seeds.
  */
 import { parseArgs } from 'node:util'
-import { progressStories } from './progress/stories.js'
-import { randomStory } from './random-story.js'
-import { serviceStories } from './services/stories.js'
-import { storeMutants } from './store-mutants.js'
-import { storeRun } from './store-run.js'
-import { toThirty } from './stories/starts-and-stops.js'
-import { stories } from './stories/stories.js'
+import { progressStories } from './progress/stories.ts'
+import { randomStory } from './random-story.ts'
+import { serviceStories } from './services/stories.ts'
+import { storeMutants } from './store-mutants.ts'
+import { storeRun } from './store-run.ts'
+import { toThirty } from './stories/starts-and-stops.ts'
+import { stories } from './stories/stories.ts'
 
 const { values } = parseArgs({
   options: {

@@ -1,14 +1,14 @@
 /** A member whose fleet has gone on without it gets a new peer under the same client of `start()`. */
 import { expect } from 'chai'
 import type { Observable } from 'rxjs'
-import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
-import { Bus } from '../../../../lib/recipes/bus/bus.js'
-import { Lock, Topic, type TopicRecord } from '../../../../lib/recipes/index.js'
-import type { Instance } from './instance.js'
-import type { Setting } from './setting.js'
-import { storeRun } from './store-run.js'
-import { BACKUP_MS, type StoredFleet } from './stored-fleet.js'
-import { storeFaults } from './virtual-store.js'
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.ts'
+import { Bus } from '../../../../lib/recipes/bus/bus.ts'
+import { Lock, Topic, type TopicRecord } from '../../../../lib/recipes/index.ts'
+import type { Instance } from './instance.ts'
+import type { Setting } from './setting.ts'
+import { storeRun } from './store-run.ts'
+import { BACKUP_MS, type StoredFleet } from './stored-fleet.ts'
+import { storeFaults } from './virtual-store.ts'
 
 function story(name: string, play: (fleet: StoredFleet) => Promise<void>, setting: Partial<Setting> = {}): void {
   it(name, async () =>

@@ -1,15 +1,15 @@
 /** A queue in a fleet with a store: what waits for the store, and what goes on while it is down. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/client/client.js'
-import { json, op } from '../../../../lib/index.js'
-import { Barrier, Counter, IdAllocator, Latch, Queue, Topic } from '../../../../lib/recipes/index.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { runTrials } from './random/lossy-restores.js'
-import { connectWorker } from './services/leases.js'
-import { beginIdle } from './services/service-story.js'
-import { storeRun } from './store-run.js'
-import type { StoredFleet } from './stored-fleet.js'
-import { storeFaults } from './virtual-store.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { json, op } from '../../../../lib/index.ts'
+import { Barrier, Counter, IdAllocator, Latch, Queue, Topic } from '../../../../lib/recipes/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { runTrials } from './random/lossy-restores.ts'
+import { connectWorker } from './services/leases.ts'
+import { beginIdle } from './services/service-story.ts'
+import { storeRun } from './store-run.ts'
+import type { StoredFleet } from './stored-fleet.ts'
+import { storeFaults } from './virtual-store.ts'
 
 type Play = (fleet: StoredFleet, queue: Queue<unknown>, zk: Client<unknown>) => Promise<void>
 

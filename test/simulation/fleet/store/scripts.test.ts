@@ -1,11 +1,11 @@
 /** A script beside the service has its session at the service's peer, and its leases outlive that process. */
 import { expect } from 'chai'
-import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.js'
-import { openClient } from '../../../../lib/client/client.js'
-import { clientAccess } from '../../../../lib/host/peer.js'
-import { type Story, storeRun } from './store-run.js'
-import type { StoredFleet } from './stored-fleet.js'
-import { storeFaults } from './virtual-store.js'
+import { withoutStoreWait } from '../../../../lib/client/calls/recipe-calls.ts'
+import { openClient } from '../../../../lib/client/client.ts'
+import { clientAccess } from '../../../../lib/host/peer.ts'
+import { type Story, storeRun } from './store-run.ts'
+import type { StoredFleet } from './stored-fleet.ts'
+import { storeFaults } from './virtual-store.ts'
 
 const SESSION_MS = 20_000
 const DATA = Uint8Array.of(1)

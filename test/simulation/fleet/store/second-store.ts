@@ -1,7 +1,7 @@
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
-import type { Instance } from './instance.js'
-import type { StoredFleet } from './stored-fleet.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.ts'
+import type { Instance } from './instance.ts'
+import type { StoredFleet } from './stored-fleet.ts'
 
 /** Of its objects, among those of the first store. */
 export const PREFIX = 'second/'

@@ -1,9 +1,9 @@
 /** How a simulated service is deployed. */
-import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
-import type { HistoryKept } from '../../../../lib/storage/znode-history.js'
-import type { PlatformSetting } from '../platform.js'
-import type { Proof } from './virtual-store.js'
-import type { MakeWorkload } from './workloads.js'
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import type { HistoryKept } from '../../../../lib/storage/znode-history.ts'
+import type { PlatformSetting } from '../platform.ts'
+import type { Proof } from './virtual-store.ts'
+import type { MakeWorkload } from './workloads.ts'
 
 export interface Setting extends PlatformSetting {
   readonly proof: Proof

@@ -1,11 +1,11 @@
 /** Members fall silent just as all the others get SIGTERM. The last healthy one keeps the vote and saves the data. */
 import { expect } from 'chai'
-import { Answers } from '../../../../lib/host/members/answers.js'
-import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import type { Instance } from './instance.js'
-import { type Story, storeRun } from './store-run.js'
-import type { StoredFleet } from './stored-fleet.js'
+import { Answers } from '../../../../lib/host/members/answers.ts'
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import type { Instance } from './instance.ts'
+import { type Story, storeRun } from './store-run.ts'
+import type { StoredFleet } from './stored-fleet.ts'
 
 /** Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000

@@ -5,21 +5,21 @@
  *   The checkers of plain calls assume one history, so they begin a new span with its own subtree and workload.
  * - application.ts checks locks and fences across spans, and kept-writes.ts checks what may be lost.
  */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { Input, Now } from '../../../../lib/core/input.js'
-import type { CoreInitial } from '../../../../lib/host/open-peer.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../../lib/model/members/lineage.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { isAtMost, sameZxid, ZERO, zxidToBigint } from '../../../../lib/model/zxid.js'
-import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { Chain } from '../../host/checkers/chain.js'
-import { Deliveries } from '../../host/checkers/deliveries.js'
-import { Verdict } from '../../host/checkers/verdict.js'
-import type { Site } from '../../host/site.js'
-import type { Platform } from '../platform.js'
-import type { Caller, MakeWorkload, Workload } from './workloads.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../../lib/core/input.ts'
+import type { CoreInitial } from '../../../../lib/host/open-peer.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../../lib/model/members/lineage.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { isAtMost, sameZxid, ZERO, zxidToBigint } from '../../../../lib/model/zxid.ts'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { Chain } from '../../host/checkers/chain.ts'
+import { Deliveries } from '../../host/checkers/deliveries.ts'
+import { Verdict } from '../../host/checkers/verdict.ts'
+import type { Site } from '../../host/site.ts'
+import type { Platform } from '../platform.ts'
+import type { Caller, MakeWorkload, Workload } from './workloads.ts'
 
 type Fleet = Platform & { readonly setting: { readonly hasDisks: boolean } }
 

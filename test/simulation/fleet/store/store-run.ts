@@ -1,10 +1,10 @@
 /** Plays one story of a fleet with a store. The peers have their default timeouts. */
-import { beginNewSlab } from '../../host/new-slab.js'
-import { watchForUncaught } from '../../host/uncaught.js'
-import type { Outcome } from '../../outcome.js'
-import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
-import { type Setting, USUAL } from './setting.js'
-import { StoredFleet } from './stored-fleet.js'
+import { beginNewSlab } from '../../host/new-slab.ts'
+import { watchForUncaught } from '../../host/uncaught.ts'
+import type { Outcome } from '../../outcome.ts'
+import type { FleetResult, FleetRunOptions } from '../fleet-run.ts'
+import { type Setting, USUAL } from './setting.ts'
+import { StoredFleet } from './stored-fleet.ts'
 
 export interface Story {
   /** Begins with the row of the guarantees that it is about. */

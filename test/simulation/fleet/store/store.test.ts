@@ -1,9 +1,9 @@
 /** Most stories, once. full-size.test.ts has the others and the mutants, and main.ts plays more seeds. */
 import { expect } from 'chai'
-import { randomStory } from './random-story.js'
-import { storeMutants } from './store-mutants.js'
-import { storeRun } from './store-run.js'
-import { isLong, stories } from './stories/stories.js'
+import { randomStory } from './random-story.ts'
+import { storeMutants } from './store-mutants.ts'
+import { storeRun } from './store-run.ts'
+import { isLong, stories } from './stories/stories.ts'
 
 describe('simulated fleets with a store', function () {
   this.timeout(120_000)

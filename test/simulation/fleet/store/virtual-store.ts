@@ -2,12 +2,12 @@
  * A store on virtual time, with faults, and the platform's word on processes.
  * A call travels to the store, takes effect there, and its answer travels back. Either way may take any time.
  */
-import type { OwnLock } from '../../../../lib/store/process-locks.js'
-import type { InPlaceWrites, ProcessState, Store, StoredObject } from '../../../../lib/store/store.js'
-import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+import type { OwnLock } from '../../../../lib/store/process-locks.ts'
+import type { InPlaceWrites, ProcessState, Store, StoredObject } from '../../../../lib/store/store.ts'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
 
 /**
  * - `locks`: the end of a process is known at once, as on `file://`.

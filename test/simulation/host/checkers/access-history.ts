@@ -3,11 +3,11 @@
  * - A refused call lacked a permission.
  * - A successful call had all its permissions.
  */
-import type { Acl } from '../../../../lib/model/tree/acl.js'
-import { shown } from '../../checkers/calls/model-access.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, ZnodeState } from './chain.js'
-import type { Proved } from './proved.js'
+import type { Acl } from '../../../../lib/model/tree/acl.ts'
+import { shown } from '../../checkers/calls/model-access.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, ZnodeState } from './chain.ts'
+import type { Proved } from './proved.ts'
 
 /**
  * A permission that a call needs. A call needs all of its permissions. If the znode does not exist, the call fails for

@@ -5,13 +5,13 @@
  * - S4: every ephemeral has a live session.
  * - S9: a session does not expire while its client is attached to a healthy ensemble.
  */
-import type { Replica } from '../../../../lib/core/replica.js'
-import { sessionIdToBigint } from '../../../../lib/model/ids.js'
-import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
-import { parentOf } from '../../../../lib/model/tree/path.js'
-import { sessionOf } from '../../../../lib/model/tree/znode.js'
-import { zxidToBigint } from '../../../../lib/model/zxid.js'
-import { Violation } from '../../checkers/violation.js'
+import type { Replica } from '../../../../lib/core/replica.ts'
+import { sessionIdToBigint } from '../../../../lib/model/ids.ts'
+import type { TreeChange } from '../../../../lib/model/messages/watch-event.ts'
+import { parentOf } from '../../../../lib/model/tree/path.ts'
+import { sessionOf } from '../../../../lib/model/tree/znode.ts'
+import { zxidToBigint } from '../../../../lib/model/zxid.ts'
+import { Violation } from '../../checkers/violation.ts'
 
 export interface RuleEntry {
   readonly zxid: bigint

@@ -6,17 +6,17 @@
  * Reading metrics takes no virtual time and draws no random number, so it does not change a run.
  */
 
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { Input } from '../../../../lib/core/input.js'
-import { catalog } from '../../../../lib/host/metrics/catalog.js'
-import { PeerReadings } from '../../../../lib/host/metrics/peer-readings.js'
-import type { Reading } from '../../../../lib/host/metrics/readings.js'
-import type { PeerHost } from '../../../../lib/host/peer-host.js'
-import { isQuorumAtRisk } from '../../../../lib/host/status/inspector.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { sameZxid } from '../../../../lib/model/zxid.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain } from './chain.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input } from '../../../../lib/core/input.ts'
+import { catalog } from '../../../../lib/host/metrics/catalog.ts'
+import { PeerReadings } from '../../../../lib/host/metrics/peer-readings.ts'
+import type { Reading } from '../../../../lib/host/metrics/readings.ts'
+import type { PeerHost } from '../../../../lib/host/peer-host.ts'
+import { isQuorumAtRisk } from '../../../../lib/host/status/inspector.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { sameZxid } from '../../../../lib/model/zxid.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain } from './chain.ts'
 
 const REQUESTS = 'vivarium_requests_total'
 const ERRORS = 'vivarium_request_errors_total'

@@ -1,13 +1,13 @@
 /** Finds the txns that each core applies, from its inputs and effects. Checks Z7, Z9 and Z17 (against the disk). */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { Input } from '../../../../lib/core/input.js'
-import type { CoreInitial } from '../../../../lib/host/open-peer.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.js'
-import { Violation } from '../../checkers/violation.js'
-import { RestartedSessions } from './restarted-sessions.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input } from '../../../../lib/core/input.ts'
+import type { CoreInitial } from '../../../../lib/host/open-peer.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { RestartedSessions } from './restarted-sessions.ts'
 
 interface PeerRecord {
   /** Proposals that were given to the disk and are not applied yet. */

@@ -1,6 +1,6 @@
 /** Describes how a znode that was read differs from the real one, or from any possible one. */
-import type { Stat } from '../../../../lib/client/values/stat.js'
-import type { ZnodeState } from './chain.js'
+import type { Stat } from '../../../../lib/client/values/stat.ts'
+import type { ZnodeState } from './chain.ts'
 
 /** How a znode that was read differs from the real one. Undefined if it does not. */
 export function differs(state: ZnodeState | undefined, value: string, stat: Stat): string | undefined {

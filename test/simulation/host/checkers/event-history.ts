@@ -8,14 +8,14 @@
  *   no gap follows.
  */
 import type { Subscription } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
-import type { ZnodeEvent } from '../../../../lib/client/streams/streams.js'
-import { Permission } from '../../../../lib/model/tree/acl.js'
-import { parentOf } from '../../../../lib/model/tree/path.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, Committed } from './chain.js'
-import type { SessionHistory } from './session-history.js'
-import type { Verdict } from './verdict.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import type { ZnodeEvent } from '../../../../lib/client/streams/streams.ts'
+import { Permission } from '../../../../lib/model/tree/acl.ts'
+import { parentOf } from '../../../../lib/model/tree/path.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, Committed } from './chain.ts'
+import type { SessionHistory } from './session-history.ts'
+import type { Verdict } from './verdict.ts'
 
 /** The observed znode or subtree, through a client with this root. */
 export interface Observed {

@@ -4,12 +4,12 @@
  * - A snapshot is the subtree at its zxid. Only a snapshot may skip txns (W13).
  */
 import { Subscription } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
-import type { ChangeRecord, FeedZnode, TransactionRecord } from '../../../../lib/client/streams/changes.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, Committed } from './chain.js'
-import { differs } from './differences.js'
-import type { Verdict } from './verdict.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import type { ChangeRecord, FeedZnode, TransactionRecord } from '../../../../lib/client/streams/changes.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, Committed } from './chain.ts'
+import { differs } from './differences.ts'
+import type { Verdict } from './verdict.ts'
 
 const decoder = new TextDecoder()
 

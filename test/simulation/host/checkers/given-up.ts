@@ -2,10 +2,10 @@
  * C16 and S12 for applications in the process of a peer: the peer gives up their sessions before the leader ends them,
  * even if its machine has slept.
  */
-import { leaseMs } from '../../../../lib/model/tree/session-record.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain } from './chain.js'
-import type { SessionHistory } from './session-history.js'
+import { leaseMs } from '../../../../lib/model/tree/session-record.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain } from './chain.ts'
+import type { SessionHistory } from './session-history.ts'
 
 /** When the owner had to know that its session has ended. Undefined while the session lives. */
 function givenUpAt({ id, timeoutMs }: SessionHistory, chain: Chain, drift: number): number | undefined {

@@ -1,8 +1,8 @@
 /** Member lists change in any order, and sometimes only on some members. Acknowledged writes are never lost (Z32). */
 import { expect } from 'chai'
-import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
-import { replaceGetter } from '../../mutants/mutant.js'
-import { changeLists } from './list-changes.js'
+import { EpochKeeper } from '../../../../lib/core/zab/epochs.ts'
+import { replaceGetter } from '../../mutants/mutant.ts'
+import { changeLists } from './list-changes.ts'
 
 const SEEDS = 15
 

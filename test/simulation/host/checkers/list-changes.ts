@@ -3,14 +3,14 @@
  * - Members stop and get other lists. Some of them start again, in any order, with the new list or the old one.
  * - Every peer that serves must have all writes that were acknowledged before (Z32).
  */
-import type { Client } from '../../../../lib/client/client.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { Ensemble } from '../../../../lib/testing/open-ensemble.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { VirtualDriver } from '../../../../lib/testing/virtual/driver.js'
-import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { Ensemble } from '../../../../lib/testing/open-ensemble.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { VirtualDriver } from '../../../../lib/testing/virtual/driver.ts'
+import { VirtualTime } from '../../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.ts'
 
 export interface ListChanges {
   /** What is wrong. Undefined if nothing is. */

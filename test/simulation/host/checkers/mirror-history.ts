@@ -6,16 +6,16 @@
  * The first two need a feed. Over the wire a mirror watches and reads, and its znodes may be of neighbouring zxids.
  */
 import { Subscription } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
-import type { Mirror } from '../../../../lib/client/mirror/mirror.js'
-import type { MirrorSnapshot } from '../../../../lib/client/mirror/mirror-snapshot.js'
-import type { Codec } from '../../../../lib/client/values/codec.js'
-import { joinPath } from '../../../../lib/model/tree/path.js'
-import { Violation } from '../../checkers/violation.js'
-import type { ChannelKind } from '../host-scenario.js'
-import type { Chain } from './chain.js'
-import type { SessionHistory } from './session-history.js'
-import type { Verdict } from './verdict.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import type { Mirror } from '../../../../lib/client/mirror/mirror.ts'
+import type { MirrorSnapshot } from '../../../../lib/client/mirror/mirror-snapshot.ts'
+import type { Codec } from '../../../../lib/client/values/codec.ts'
+import { joinPath } from '../../../../lib/model/tree/path.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { ChannelKind } from '../host-scenario.ts'
+import type { Chain } from './chain.ts'
+import type { SessionHistory } from './session-history.ts'
+import type { Verdict } from './verdict.ts'
 
 /** One in this many states is compared in full, which is slow. An error in a mirror persists, so it is still found. */
 const COMPARED = 5

@@ -3,15 +3,15 @@
  * - A peer that refuses a zxid must have started its history after it.
  * - Queries continue during checkpoints, snapshots and restarts.
  */
-import type { PastZnode } from '../../../../lib/client/channel/znode-history.js'
-import type { PeerHost } from '../../../../lib/host/peer-host.js'
-import { hasCode } from '../../../../lib/model/errors.js'
-import { TRUSTED } from '../../../../lib/model/tree/acl.js'
-import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
-import { formatZxid, isAfter, zxidFromBigint, zxidToBigint } from '../../../../lib/model/zxid.js'
-import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import type { Chain, ZnodeState } from './chain.js'
-import type { Verdict } from './verdict.js'
+import type { PastZnode } from '../../../../lib/client/channel/znode-history.ts'
+import type { PeerHost } from '../../../../lib/host/peer-host.ts'
+import { hasCode } from '../../../../lib/model/errors.ts'
+import { TRUSTED } from '../../../../lib/model/tree/acl.ts'
+import { bytesOfData } from '../../../../lib/model/tree/znode-data.ts'
+import { formatZxid, isAfter, zxidFromBigint, zxidToBigint } from '../../../../lib/model/zxid.ts'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import type { Chain, ZnodeState } from './chain.ts'
+import type { Verdict } from './verdict.ts'
 
 const decoder = new TextDecoder()
 

@@ -3,8 +3,8 @@
  * - An authentication that is in flight, or whose answer was lost, may count or not.
  * - calls/model-access.ts decides what these identities may do.
  */
-import type { Acl, Identities, Identity } from '../../../../lib/model/tree/acl.js'
-import { mayDo } from '../../checkers/calls/model-access.js'
+import type { Acl, Identities, Identity } from '../../../../lib/model/tree/acl.ts'
+import { mayDo } from '../../checkers/calls/model-access.ts'
 
 export interface Proof {
   readonly identity: Identity

@@ -4,9 +4,9 @@
  * - Its time is over, at least by the fastest possible clock.
  * - In the end none is left over.
  */
-import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../../lib/model/tree/znode.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, Committed } from './chain.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../../lib/model/tree/znode.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, Committed } from './chain.ts'
 
 /** The options of peers in runs with `lifetimes`. They make removals frequent. */
 export const REAPS = { containerCheckIntervalMs: 300, containerNeverUsedMs: 800 }

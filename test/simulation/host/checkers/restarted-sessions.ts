@@ -4,12 +4,12 @@
  * - A learner asks to end no other session. At a leader that looks like an expiry, which S9 and S12 check.
  * - The sessions of a process with `keepSessionTimeout` count as other sessions.
  */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { Input } from '../../../../lib/core/input.js'
-import type { CoreInitial } from '../../../../lib/host/open-peer.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { ClientId, PeerId, SessionId } from '../../../../lib/model/ids.js'
-import { Violation } from '../../checkers/violation.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input } from '../../../../lib/core/input.ts'
+import type { CoreInitial } from '../../../../lib/host/open-peer.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { ClientId, PeerId, SessionId } from '../../../../lib/model/ids.ts'
+import { Violation } from '../../checkers/violation.ts'
 
 interface Process {
   /** The embedded sessions of all processes on this disk, including this one. */

@@ -5,13 +5,13 @@
  * - It knows only promises and observables, and whether a peer without a leader serves the session. It knows no cxids,
  *   attachments or peers.
  */
-import type { WalkedZnode } from '../../../../lib/client/api/reads.js'
-import type { SessionInfo } from '../../../../lib/client/session/session-types.js'
-import type { Stat } from '../../../../lib/client/values/stat.js'
-import { hasCode } from '../../../../lib/model/errors.js'
-import type { ClientIdentity } from '../../../../lib/model/messages/response.js'
-import { type Acl, Permission } from '../../../../lib/model/tree/acl.js'
-import { Violation } from '../../checkers/violation.js'
+import type { WalkedZnode } from '../../../../lib/client/api/reads.ts'
+import type { SessionInfo } from '../../../../lib/client/session/session-types.ts'
+import type { Stat } from '../../../../lib/client/values/stat.ts'
+import { hasCode } from '../../../../lib/model/errors.ts'
+import type { ClientIdentity } from '../../../../lib/model/messages/response.ts'
+import { type Acl, Permission } from '../../../../lib/model/tree/acl.ts'
+import { Violation } from '../../checkers/violation.ts'
 import {
   EXPECTED,
   type HostCall,
@@ -20,10 +20,10 @@ import {
   type ReadResults,
   type SessionFacts,
   trustedFacts,
-} from '../host-call.js'
-import { AccessHistory } from './access-history.js'
-import type { Chain, ZnodeState } from './chain.js'
-import { differing, differs, impossible } from './differences.js'
+} from '../host-call.ts'
+import { AccessHistory } from './access-history.ts'
+import type { Chain, ZnodeState } from './chain.ts'
+import { differing, differs, impossible } from './differences.ts'
 
 export class SessionHistory {
   readonly name: string

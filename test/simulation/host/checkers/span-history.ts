@@ -5,12 +5,12 @@
  * - Each call sends a trace context. The leader's span names that call, and ends once, also if its leader steps down.
  */
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { CallSpan, LeaderSpan } from '../../../../lib/platform/tracing/spans.js'
-import { Violation } from '../../checkers/violation.js'
-import type { HostCall } from '../host-call.js'
-import type { Chain } from './chain.js'
-import type { Verdict } from './verdict.js'
+import type { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { CallSpan, LeaderSpan } from '../../../../lib/platform/tracing/spans.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { HostCall } from '../host-call.ts'
+import type { Chain } from './chain.ts'
+import type { Verdict } from './verdict.ts'
 
 type Span = CallSpan | LeaderSpan
 type Settled = { readonly result: unknown } | { readonly error: Partial<ZooKeeperError> }

@@ -6,13 +6,13 @@
  * - With a commit point, each emits without a quorum. In the end each is live.
  */
 import type { Observable } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
-import type { Mirror } from '../../../../lib/client/mirror/mirror.js'
-import type { StateOrigin } from '../../../../lib/client/streams/streams.js'
-import type { PeerHost } from '../../../../lib/host/peer-host.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, ZnodeState } from './chain.js'
-import type { Verdict } from './verdict.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import type { Mirror } from '../../../../lib/client/mirror/mirror.ts'
+import type { StateOrigin } from '../../../../lib/client/streams/streams.ts'
+import type { PeerHost } from '../../../../lib/host/peer-host.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, ZnodeState } from './chain.ts'
+import type { Verdict } from './verdict.ts'
 
 const PATH = '/a'
 

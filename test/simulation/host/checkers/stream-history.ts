@@ -7,21 +7,21 @@
  * - Changes that the session may not read may be missing (W7).
  */
 import type { Observable, Subscription } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
+import type { Client } from '../../../../lib/client/client.ts'
 import type {
   ChildrenState,
   DataState,
   ExistsState,
   SubtreeState,
   SubtreeZnode,
-} from '../../../../lib/client/streams/streams.js'
-import { type Acl, Permission } from '../../../../lib/model/tree/acl.js'
-import { joinPath, parentOf } from '../../../../lib/model/tree/path.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Chain, ZnodeState } from './chain.js'
-import { differs, differsAtAll } from './differences.js'
-import type { SessionHistory } from './session-history.js'
-import type { Verdict } from './verdict.js'
+} from '../../../../lib/client/streams/streams.ts'
+import { type Acl, Permission } from '../../../../lib/model/tree/acl.ts'
+import { joinPath, parentOf } from '../../../../lib/model/tree/path.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Chain, ZnodeState } from './chain.ts'
+import { differs, differsAtAll } from './differences.ts'
+import type { SessionHistory } from './session-history.ts'
+import type { Verdict } from './verdict.ts'
 
 export type StreamKind = 'data$' | 'exists$' | 'children$' | 'subtree$'
 type State = DataState<string> | ExistsState | ChildrenState | SubtreeState<string>

@@ -2,8 +2,8 @@
  * Keeps the first violation of a run. Checkers run inside callbacks of peers and clients, which they must not disturb
  * by throwing.
  */
-import type { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { Violation } from '../../checkers/violation.js'
+import type { VirtualTime } from '../../../../lib/testing/virtual/timeline.ts'
+import { Violation } from '../../checkers/violation.ts'
 
 export class Verdict {
   violation: { readonly row: string; readonly message: string } | undefined

@@ -1,16 +1,16 @@
 /** Mutants of a client's identities, of the events that it may receive, and of read-only service. */
 
-import { Requests } from '../../../../lib/client/calls/requests.js'
-import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
-import { create } from '../../../../lib/core/operations/writes/create.js'
-import { ClientTable } from '../../../../lib/core/pipeline/clients.js'
-import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.js'
-import { LocalChannels } from '../../../../lib/host/clients/local-channel.js'
-import { DONE } from '../../../../lib/model/messages/response.js'
-import { Authenticator } from '../../../../lib/platform/auth/authenticator.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { leaderless, somebodies } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { Requests } from '../../../../lib/client/calls/requests.ts'
+import { PendingCalls } from '../../../../lib/client/session/pending-calls.ts'
+import { create } from '../../../../lib/core/operations/writes/create.ts'
+import { ClientTable } from '../../../../lib/core/pipeline/clients.ts'
+import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.ts'
+import { LocalChannels } from '../../../../lib/host/clients/local-channel.ts'
+import { DONE } from '../../../../lib/model/messages/response.ts'
+import { Authenticator } from '../../../../lib/platform/auth/authenticator.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { leaderless, somebodies } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 const movingSomebodies = { ...somebodies, roaming: 5, faults: ['moveSession', 'crash', 'resetLink'] } as const
 

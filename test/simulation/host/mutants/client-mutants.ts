@@ -1,18 +1,18 @@
 /** Mutants of how the client handles answers, events and lost connections. */
 
-import { type Bytes, Requests } from '../../../../lib/client/calls/requests.js'
-import { MirrorCopy } from '../../../../lib/client/mirror/mirror-copy.js'
-import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
-import { Session } from '../../../../lib/client/session/session.js'
-import { SubtreeStream } from '../../../../lib/client/streams/subtree.js'
-import { Watches } from '../../../../lib/client/streams/watches.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { DONE } from '../../../../lib/model/messages/response.js'
-import type { WatchEvent } from '../../../../lib/model/messages/watch-event.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
-import { moving, renewing, snapshots } from '../host-scenario.js'
-import { every, type HostMutant } from './host-mutant.js'
+import { type Bytes, Requests } from '../../../../lib/client/calls/requests.ts'
+import { MirrorCopy } from '../../../../lib/client/mirror/mirror-copy.ts'
+import { PendingCalls } from '../../../../lib/client/session/pending-calls.ts'
+import { Session } from '../../../../lib/client/session/session.ts'
+import { SubtreeStream } from '../../../../lib/client/streams/subtree.ts'
+import { Watches } from '../../../../lib/client/streams/watches.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { DONE } from '../../../../lib/model/messages/response.ts'
+import type { WatchEvent } from '../../../../lib/model/messages/watch-event.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.ts'
+import { moving, renewing, snapshots } from '../host-scenario.ts'
+import { every, type HostMutant } from './host-mutant.ts'
 
 export const clientMutants: readonly HostMutant[] = [
   {

@@ -1,14 +1,14 @@
 /** Mutants of change feeds, and of reads with `fresh` or `atLeast`. */
-import { Session } from '../../../../lib/client/session/session.js'
-import { RecentTxns } from '../../../../lib/host/feeds/log-replay.js'
-import { LoggedValues } from '../../../../lib/host/feeds/logged-values.js'
-import { Subscription } from '../../../../lib/host/feeds/subscription.js'
-import { SubtreeFeeds } from '../../../../lib/host/feeds/subtree-feeds.js'
-import { DONE } from '../../../../lib/model/messages/response.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { type HostScenarioChange, snapshots } from '../host-scenario.js'
-import { every, type HostMutant } from './host-mutant.js'
+import { Session } from '../../../../lib/client/session/session.ts'
+import { RecentTxns } from '../../../../lib/host/feeds/log-replay.ts'
+import { LoggedValues } from '../../../../lib/host/feeds/logged-values.ts'
+import { Subscription } from '../../../../lib/host/feeds/subscription.ts'
+import { SubtreeFeeds } from '../../../../lib/host/feeds/subtree-feeds.ts'
+import { DONE } from '../../../../lib/model/messages/response.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { type HostScenarioChange, snapshots } from '../host-scenario.ts'
+import { every, type HostMutant } from './host-mutant.ts'
 
 const followed: HostScenarioChange = { feeds: true, voters: 3, clients: 5, roaming: 0, logEntriesKept: 100 }
 /** Applications come back again and again, and read what they missed from the log. */

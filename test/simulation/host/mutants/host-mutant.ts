@@ -1,5 +1,5 @@
 /** A deliberate bug in host or client for one run, and the rows of the invariants that it breaks. */
-import type { HostScenarioChange } from '../host-scenario.js'
+import type { HostScenarioChange } from '../host-scenario.ts'
 
 export interface HostMutant {
   readonly name: string

@@ -1,13 +1,13 @@
 /** Mutants of metrics and tracing. */
-import { ClientTable } from '../../../../lib/core/pipeline/clients.js'
-import { TracedRequests } from '../../../../lib/core/pipeline/leader/traced-requests.js'
-import { RequestMeter } from '../../../../lib/host/metrics/request-meter.js'
-import { RoleMeter } from '../../../../lib/host/metrics/role-meter.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { TracedCall } from '../../../../lib/platform/tracing/call-spans.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import type { HostScenarioChange } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { ClientTable } from '../../../../lib/core/pipeline/clients.ts'
+import { TracedRequests } from '../../../../lib/core/pipeline/leader/traced-requests.ts'
+import { RequestMeter } from '../../../../lib/host/metrics/request-meter.ts'
+import { RoleMeter } from '../../../../lib/host/metrics/role-meter.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { TracedCall } from '../../../../lib/platform/tracing/call-spans.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import type { HostScenarioChange } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 const elections: HostScenarioChange = { voters: 3, faultEveryMs: 400, faults: ['isolateLeader', 'crash', 'slowDisk'] }
 const traced: HostScenarioChange = { ...elections, traced: true }

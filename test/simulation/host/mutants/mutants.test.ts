@@ -1,8 +1,8 @@
 /** The checkers of hosts and clients must catch each mutant. */
 import { expect } from 'chai'
-import { testKills } from '../../mutants/run/kill-tests.js'
-import { hostRun } from '../host-run.js'
-import { hostMutants } from './host-mutants.js'
+import { testKills } from '../../mutants/run/kill-tests.ts'
+import { hostRun } from '../host-run.ts'
+import { hostMutants } from './host-mutants.ts'
 
 const OTHER_SEEDS_MAX = 20
 

@@ -1,10 +1,10 @@
 /** Mutants of how sessions are held, given up and renewed. */
-import { LiveAttachment } from '../../../../lib/client/session/live-attachment.js'
-import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
-import { LocalLeases } from '../../../../lib/core/session/local-leases.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { renewing } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { LiveAttachment } from '../../../../lib/client/session/live-attachment.ts'
+import { PendingCalls } from '../../../../lib/client/session/pending-calls.ts'
+import { LocalLeases } from '../../../../lib/core/session/local-leases.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { renewing } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 export const renewalMutants: readonly HostMutant[] = [
   {

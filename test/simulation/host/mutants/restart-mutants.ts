@@ -1,9 +1,9 @@
 /** Mutants of how a peer ends the sessions of its former process. */
-import { FormerSessions } from '../../../../lib/core/pipeline/former-sessions.js'
-import { SECRET_BYTES } from '../../../../lib/core/session/session-password.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import type { HostScenarioChange } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { FormerSessions } from '../../../../lib/core/pipeline/former-sessions.ts'
+import { SECRET_BYTES } from '../../../../lib/core/session/session-password.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import type { HostScenarioChange } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 const restarting: HostScenarioChange = { voters: 3, roaming: 1, faults: ['crash'], faultEveryMs: 400, durationMs: 4000 }
 

@@ -1,9 +1,9 @@
 /** Mutants of clients that start without a quorum. */
-import { Session } from '../../../../lib/client/session/session.js'
-import { ReplicaReads } from '../../../../lib/host/clients/replica-reads.js'
-import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
-import { starting } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { Session } from '../../../../lib/client/session/session.ts'
+import { ReplicaReads } from '../../../../lib/host/clients/replica-reads.ts'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.ts'
+import { starting } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 export const startMutants: readonly HostMutant[] = [
   {

@@ -1,9 +1,9 @@
 /** Mutants of the znode history. */
-import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.js'
-import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import type { HostScenarioChange } from '../host-scenario.js'
-import type { HostMutant } from './host-mutant.js'
+import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.ts'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import type { HostScenarioChange } from '../host-scenario.ts'
+import type { HostMutant } from './host-mutant.ts'
 
 const kept: HostScenarioChange = { historyChanges: 1_000_000, checkpointLogBytes: 1024 }
 

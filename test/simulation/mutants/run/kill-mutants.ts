@@ -7,13 +7,13 @@
  *   npm run suite -- mutants --depth host          only the mutants of hosts and clients (or core, or recipes)
  */
 import { parseArgs } from 'node:util'
-import { Farm } from '../../campaign/farm.js'
-import type { Job } from '../../campaign/job.js'
-import { hostMutants } from '../../host/mutants/host-mutants.js'
-import type { Depth } from '../../outcome.js'
-import { recipeMutants } from '../../recipes/recipe-mutants.js'
-import { mutants } from '../mutants.js'
-import { type Kill, readKills, writeKills } from './kills.js'
+import { Farm } from '../../campaign/farm.ts'
+import type { Job } from '../../campaign/job.ts'
+import { hostMutants } from '../../host/mutants/host-mutants.ts'
+import type { Depth } from '../../outcome.ts'
+import { recipeMutants } from '../../recipes/recipe-mutants.ts'
+import { mutants } from '../mutants.ts'
+import { type Kill, readKills, writeKills } from './kills.ts'
 
 const KILLS = 3
 

@@ -1,6 +1,6 @@
 /** One test for each mutant: some seed must violate one of its rows. */
 import { expect } from 'chai'
-import { readKills } from './kills.js'
+import { readKills } from './kills.ts'
 
 export function testKills<Mutant extends { readonly name: string; readonly rows: readonly string[] }>(
   mutants: readonly Mutant[],

@@ -4,7 +4,7 @@
  * fails, write the file again with `npm run suite -- mutants --discover`.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { Depth } from '../../outcome.js'
+import type { Depth } from '../../outcome.ts'
 
 export interface Kill {
   /** The checkers that killed it are those of this depth. */

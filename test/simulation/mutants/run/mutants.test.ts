@@ -1,11 +1,11 @@
 /** The checkers find each mutant and name the right row. This proves that the checkers can fail. */
 import { expect } from 'chai'
-import { hostMutants } from '../../host/mutants/host-mutants.js'
-import { recipeMutants } from '../../recipes/recipe-mutants.js'
-import { run } from '../../run.js'
-import type { Mutant } from '../mutant.js'
-import { mutants } from '../mutants.js'
-import { readKills } from './kills.js'
+import { hostMutants } from '../../host/mutants/host-mutants.ts'
+import { recipeMutants } from '../../recipes/recipe-mutants.ts'
+import { run } from '../../run.ts'
+import type { Mutant } from '../mutant.ts'
+import { mutants } from '../mutants.ts'
+import { readKills } from './kills.ts'
 
 const SEEDS_MAX = 30
 

@@ -1,8 +1,8 @@
 /** Callers that set a barrier, remove it, and wait for it. K9: each call resolves only after its condition has held. */
-import { Barrier } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { PATIENT_MS } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { Barrier } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { PATIENT_MS } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/barrier'
 

@@ -5,12 +5,12 @@
  * says. Those of one caller for one key begin in the order of the calls, unless they fail. Some handlers send a request
  * themselves. When all faults are over, every key has an owner.
  */
-import { text } from '../../../../lib/client/values/codec.js'
-import { handlingContext } from '../../../../lib/recipes/bus/handling.js'
-import { Bus, type Lease } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { handlingContext } from '../../../../lib/recipes/bus/handling.ts'
+import { Bus, type Lease } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/bus'
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']

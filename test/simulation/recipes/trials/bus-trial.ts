@@ -4,11 +4,11 @@
  * its start is followed by a gap, before the next one of that sender. When all faults are over, all are linked again.
  */
 import type { Subscription } from 'rxjs'
-import { text } from '../../../../lib/client/values/codec.js'
-import { Bus, type BusRecord } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { Bus, type BusRecord } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/bus'
 const SUBJECTS = ['a', 'b']

@@ -2,10 +2,10 @@
  * Callers that add to a counter, and take ids.
  * K11: each addition counts once, and its caller learns the value just after it. No two callers get one id.
  */
-import { Counter, IdAllocator } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { type Life, PATIENT_MS } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { Counter, IdAllocator } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { type Life, PATIENT_MS } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/counter'
 const IDS = '/recipes/ids'

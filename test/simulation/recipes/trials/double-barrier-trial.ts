@@ -2,11 +2,11 @@
  * Callers that meet at a double barrier, work, and end together.
  * K9: they enter when enough have arrived, and none leaves before all that entered together have finished.
  */
-import { DoubleBarrier } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { DoubleBarrier } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/double-barrier'
 const READY = 'ready'

@@ -3,14 +3,14 @@
  * C31: no caller gets an entry that has expired by its clock, and none is swept before its time by the leader's.
  * After a clock has stepped, `mtime` may be in the future. An entry may then go once it has existed for its `ttl`.
  */
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { openMap } from '../../../../lib/client/shared/open-shared.js'
-import type { SharedMap } from '../../../../lib/client/shared/shared-map.js'
-import type { Clock } from '../../../../lib/platform/clock.js'
-import { Violation } from '../../checkers/violation.js'
-import type { ZnodeState } from '../../host/checkers/chain.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { openMap } from '../../../../lib/client/shared/open-shared.ts'
+import type { SharedMap } from '../../../../lib/client/shared/shared-map.ts'
+import type { Clock } from '../../../../lib/platform/clock.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { ZnodeState } from '../../host/checkers/chain.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 interface Entry {
   readonly id: number

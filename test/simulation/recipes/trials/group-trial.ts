@@ -2,9 +2,9 @@
  * Callers that join a group, change their member data, leave, and join again.
  * K8: when all faults are over, the members are those that have joined and not left, and every client sees them so.
  */
-import { Group, type Membership } from '../../../../lib/recipes/index.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { Group, type Membership } from '../../../../lib/recipes/index.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/group'
 

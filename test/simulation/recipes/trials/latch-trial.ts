@@ -2,10 +2,10 @@
  * Callers that do the parts of latch after latch, or wait for all of them.
  * K9: a latch is open if and only if all its parts are done. It is open when a wait for it resolves.
  */
-import { Latch } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { PATIENT_MS } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { Latch } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { PATIENT_MS } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/latch'
 const PARTS = ['one', 'two', 'three']

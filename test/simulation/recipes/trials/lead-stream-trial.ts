@@ -6,12 +6,12 @@
  *   them gets a value.
  */
 import { fromEvent, NEVER, Observable, takeUntil, takeWhile } from 'rxjs'
-import { type Lease, lead$ } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { type Held, WAKES_MS } from '../grants.js'
-import type { Life } from '../life.js'
-import { leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { type Lease, lead$ } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { type Held, WAKES_MS } from '../grants.ts'
+import type { Life } from '../life.ts'
+import { leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/lead-stream'
 

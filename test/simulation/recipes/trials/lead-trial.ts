@@ -1,8 +1,8 @@
 /** Candidates for one leadership. The leader writes to a store. */
-import { type Lease, lead } from '../../../../lib/recipes/index.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { type Lease, lead } from '../../../../lib/recipes/index.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/lead'
 

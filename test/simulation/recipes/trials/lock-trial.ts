@@ -1,10 +1,10 @@
 /**
  * Callers of one lock. They write to a store while they hold it. Now and then an operator deletes a contender's znode.
  */
-import { Lock } from '../../../../lib/recipes/index.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { Lock } from '../../../../lib/recipes/index.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/lock'
 

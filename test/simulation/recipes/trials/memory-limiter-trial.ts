@@ -2,10 +2,10 @@
  * Callers that take tokens of a limiter with `durable: false`.
  * K17: each call gets a decision, whatever fails. When all faults are over, all instances count a key together again.
  */
-import { RateLimiter } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { RateLimiter } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/limit'
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']

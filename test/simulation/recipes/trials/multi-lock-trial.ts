@@ -3,11 +3,11 @@
  * Some ask for several separate locks at one moment, so that those share their writes.
  * K14: two holders never share a path. A deadlock violates K5, and each path has a store that checks the fences (K1).
  */
-import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { Lock, MultiLock } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATHS = ['a', 'b', 'c', 'd'].map(name => `/recipes/locks/${name}`)
 const BURST_PATHS = Array.from({ length: 24 }, (_, n) => `/recipes/bursts/${n % 3}/${n}`)

@@ -3,12 +3,12 @@
  * - A share has one holder at a time (K3).
  * - When all faults are over, the members stay until every share has a holder. None may be left without one (K5).
  */
-import { type Lease, Partition } from '../../../../lib/recipes/index.js'
-import type { Held } from '../grants.js'
-import type { Life } from '../life.js'
-import type { Store } from '../store.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { type Lease, Partition } from '../../../../lib/recipes/index.ts'
+import type { Held } from '../grants.ts'
+import type { Life } from '../life.ts'
+import type { Store } from '../store.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/partition'
 const SHARES = ['a', 'b', 'c', 'd']

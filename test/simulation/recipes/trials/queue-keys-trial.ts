@@ -4,14 +4,14 @@
  * - K23: no item begins above the current concurrency.
  */
 import { BehaviorSubject } from 'rxjs'
-import { text } from '../../../../lib/client/values/codec.js'
-import { zxidToBigint } from '../../../../lib/model/zxid.js'
-import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { KeyedItems, type KeyedPut } from '../keyed-items.js'
-import { type Life, PATIENT_MS } from '../life.js'
-import { leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { zxidToBigint } from '../../../../lib/model/zxid.ts'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { KeyedItems, type KeyedPut } from '../keyed-items.ts'
+import { type Life, PATIENT_MS } from '../life.ts'
+import { leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/keyed'
 const KEYS = ['a', 'b', '', 'ä/..', '\ud800', '\ud801']

@@ -3,12 +3,12 @@
  * - K7: an item is in the queue once, from its `put` until a taker marks it done.
  * - When all faults are over, the callers empty the queue. None of them may wait while there is an item (K5).
  */
-import { text } from '../../../../lib/client/values/codec.js'
-import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { type Life, PATIENT_MS } from '../life.js'
-import { QueueItems } from '../queue-items.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial, TrialWorld } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
+import { type Life, PATIENT_MS } from '../life.ts'
+import { QueueItems } from '../queue-items.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial, TrialWorld } from './trial.ts'
 
 const PATH = '/recipes/queue'
 /** The load stays below the capacity of the takers. */

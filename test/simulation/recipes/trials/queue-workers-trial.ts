@@ -3,17 +3,17 @@
  * - K1 to K3 and K7 hold for items that share their transactions.
  * - K18: an item with many crashes in a row runs alone, and graceful stops make no dead letter.
  */
-import { text } from '../../../../lib/client/values/codec.js'
-import { nameOf, parentOf } from '../../../../lib/model/tree/path.js'
-import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { crashOf } from '../../../support/peers/client-crash.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Committed } from '../../host/checkers/chain.js'
-import type { Life } from '../life.js'
-import { QueueItems } from '../queue-items.js'
-import { leftIn } from '../work.js'
-import { finish, putSome } from './queue-trial.js'
-import type { MakeTrial } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { nameOf, parentOf } from '../../../../lib/model/tree/path.ts'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
+import { crashOf } from '../../../support/peers/client-crash.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Committed } from '../../host/checkers/chain.ts'
+import type { Life } from '../life.ts'
+import { QueueItems } from '../queue-items.ts'
+import { leftIn } from '../work.ts'
+import { finish, putSome } from './queue-trial.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/jobs'
 const ITEMS_MAX = 12

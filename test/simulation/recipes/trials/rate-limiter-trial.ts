@@ -3,10 +3,10 @@
  * K12: the calls that end within one window get at most the limit. The window is one of the world's time. Once a wall
  * clock has stepped, it must also be one of the ensemble's time.
  */
-import { RateLimiter } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { RateLimiter } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/limit'
 const TOKENS = `${PATH}/tokens`

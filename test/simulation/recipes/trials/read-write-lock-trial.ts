@@ -1,8 +1,8 @@
 /** Callers of a lock for many readers or one writer. Only writers write to the store. */
-import { ReadWriteLock } from '../../../../lib/recipes/index.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { ReadWriteLock } from '../../../../lib/recipes/index.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/read-write-lock'
 

@@ -3,12 +3,12 @@
  * - K3: there are never more permits in the tree than the semaphore has.
  * - K4: a contender gets permits only if enough are left for all earlier ones.
  */
-import { parentOf } from '../../../../lib/model/tree/path.js'
-import { Semaphore } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Held } from '../grants.js'
-import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import { parentOf } from '../../../../lib/model/tree/path.ts'
+import { Semaphore } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Held } from '../grants.ts'
+import { hold, leftIn } from '../work.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/semaphore'
 const LINE = `${PATH}/locks`

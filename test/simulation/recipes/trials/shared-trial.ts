@@ -2,14 +2,14 @@
  * Callers of a shared value and a shared map. Each update appends its id to a list, so the commits show their order.
  * C29: an update takes effect at most once, between its call and its answer, and after the client's earlier ones.
  */
-import { openMap, openValue } from '../../../../lib/client/shared/open-shared.js'
-import type { SharedMap } from '../../../../lib/client/shared/shared-map.js'
-import type { SharedValue } from '../../../../lib/client/shared/shared-value.js'
-import type { CallOptions } from '../../../../lib/client/values/client-options.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { Violation } from '../../checkers/violation.js'
-import type { Life } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { openMap, openValue } from '../../../../lib/client/shared/open-shared.ts'
+import type { SharedMap } from '../../../../lib/client/shared/shared-map.ts'
+import type { SharedValue } from '../../../../lib/client/shared/shared-value.ts'
+import type { CallOptions } from '../../../../lib/client/values/client-options.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { Violation } from '../../checkers/violation.ts'
+import type { Life } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 /** The number of updates, and the ids of the last ones. */
 interface List {

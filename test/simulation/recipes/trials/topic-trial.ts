@@ -5,11 +5,11 @@
  * A21: it gets a gap of unknown size at each lossy restore, whatever it had seen, and at most one for each restore.
  */
 import type { Subscription } from 'rxjs'
-import { text } from '../../../../lib/client/values/codec.js'
-import { Topic, type TopicRecord } from '../../../../lib/recipes/index.js'
-import { Violation } from '../../checkers/violation.js'
-import { type Life, PATIENT_MS } from '../life.js'
-import type { MakeTrial } from './trial.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { Topic, type TopicRecord } from '../../../../lib/recipes/index.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { type Life, PATIENT_MS } from '../life.ts'
+import type { MakeTrial } from './trial.ts'
 
 const PATH = '/recipes/topic'
 const MESSAGES = `${PATH}/messages`

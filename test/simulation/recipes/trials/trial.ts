@@ -1,9 +1,9 @@
 /** What each recipe gives to the simulation: the work of its callers, and its own checks. One file a recipe. */
-import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import type { Chain, Committed } from '../../host/checkers/chain.js'
-import type { Grants } from '../grants.js'
-import type { Life } from '../life.js'
-import type { Store } from '../store.js'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import type { Chain, Committed } from '../../host/checkers/chain.ts'
+import type { Grants } from '../grants.ts'
+import type { Life } from '../life.ts'
+import type { Store } from '../store.ts'
 
 export interface TrialWorld {
   /** The committed sequence: which znode existed when, and when each session ended. */

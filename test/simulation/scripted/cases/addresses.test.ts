@@ -1,11 +1,11 @@
 /** A member whose name resolves to a new address, on real sockets. */
 import { promises as dns } from 'node:dns'
-import type { Connection } from '../../../../lib/platform/transport/transport.js'
-import { tcp } from '../../../../transports/tcp/index.js'
-import { parseTcpAddress } from '../../../../transports/tcp/tcp-address.js'
-import { Violation } from '../../checkers/violation.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { plays } from '../played.js'
+import type { Connection } from '../../../../lib/platform/transport/transport.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
+import { parseTcpAddress } from '../../../../transports/tcp/tcp-address.ts'
+import { Violation } from '../../checkers/violation.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { plays } from '../played.ts'
 
 describe('a member that has moved', () => {
   let address = ''

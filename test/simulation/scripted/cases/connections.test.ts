@@ -1,12 +1,12 @@
 /**
  * Networks that are down while a peer starts or stops, and sessions that cannot be opened (ZOOKEEPER-4736, 3240, 4923).
  */
-import { Session } from '../../../../lib/client/session/session.js'
-import { Dialer } from '../../../../lib/host/links/dialer.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { HostScript } from '../host-script.js'
-import { mutant, plays } from '../played.js'
+import { Session } from '../../../../lib/client/session/session.ts'
+import { Dialer } from '../../../../lib/host/links/dialer.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { HostScript } from '../host-script.ts'
+import { mutant, plays } from '../played.ts'
 
 /** Longer than any timeout of a link, an election or a session. */
 const LONG_MS = 30_000

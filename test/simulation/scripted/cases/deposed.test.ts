@@ -2,13 +2,13 @@
  * A leader that is replaced long before `syncLimitTicks`, with default options. Peer 3 leads at first, and observer 4
  * stays with it when both are cut off in silence.
  */
-import { type ProtocolOptions, protocolOptions } from '../../../../lib/core/protocol-options.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { SimulatedPeer } from '../../world/simulated-peer.js'
-import { latePongsCount } from '../election-bugs.js'
-import { type Bug, mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { type ProtocolOptions, protocolOptions } from '../../../../lib/core/protocol-options.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { SimulatedPeer } from '../../world/simulated-peer.ts'
+import { latePongsCount } from '../election-bugs.ts'
+import { type Bug, mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 const { tickMs, syncLimitTicks } = protocolOptions()
 const TIMEOUT_MS = 10_000

@@ -1,9 +1,9 @@
 /** DIFF: the history streams from the log, then from memory, and continues as broadcast, without a gap. */
-import { formatZxid, isAfter, sameZxid, type Zxid } from '../../../../lib/model/zxid.js'
-import { plansFromMemory, proposesWhileStreaming, refusesTwice } from '../bugs.js'
-import { late, withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../../../../lib/model/zxid.ts'
+import { plansFromMemory, proposesWhileStreaming, refusesTwice } from '../bugs.ts'
+import { late, withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 /** Whether the history that a peer received over one link has no gap. */
 function heardInOrder(script: Script, to: number, from: number, since: number): boolean {

@@ -1,16 +1,16 @@
 /** Data directories that go missing and come back (D16). No random run has this fault. */
 import { firstValueFrom } from 'rxjs'
-import { Roles } from '../../../../lib/core/roles.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { DISK_POLL_MS } from '../../../../lib/model/timing.js'
-import { isAtMost } from '../../../../lib/model/zxid.js'
-import type { VirtualEnsembleOptions } from '../../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { backupOf, znodesIn } from '../../../support/peers/backups.js'
-import { codeOf } from '../../../support/refusal.js'
-import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
-import { HostScript } from '../host-script.js'
-import { type Bug, plays } from '../played.js'
+import { Roles } from '../../../../lib/core/roles.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { DISK_POLL_MS } from '../../../../lib/model/timing.ts'
+import { isAtMost } from '../../../../lib/model/zxid.ts'
+import type { VirtualEnsembleOptions } from '../../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { backupOf, znodesIn } from '../../../support/peers/backups.ts'
+import { codeOf } from '../../../support/refusal.ts'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.ts'
+import { HostScript } from '../host-script.ts'
+import { type Bug, plays } from '../played.ts'
 
 /** Only a check of all files finds that `tree` is missing. From then on every check does. */
 type Missing = Map<PeerId, 'all' | 'tree'>

@@ -1,8 +1,8 @@
 /** Which peer is elected, by which voters, and that the result is stable. Peer 3 of three leads at first. */
-import { mindChanged, notifiedTooEarly, observersCount, roundForEpoch } from '../election-bugs.js'
-import { withWrites } from '../openings.js'
-import { plays } from '../played.js'
-import { Script } from '../script.js'
+import { mindChanged, notifiedTooEarly, observersCount, roundForEpoch } from '../election-bugs.ts'
+import { withWrites } from '../openings.ts'
+import { plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 /** A peer joins a leader on its word alone once the election has stalled. These scripts end before that. */
 const protocol = { finalizeWaitMs: 500 }

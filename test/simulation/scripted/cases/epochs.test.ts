@@ -2,13 +2,13 @@
  * A peer promises an epoch, makes it current and writes it to disk, in this order. When the numbers of an epoch are
  * used up, a new epoch begins.
  */
-import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
-import { isAfter } from '../../../../lib/model/zxid.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { runsOver } from '../election-bugs.js'
-import { withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.ts'
+import { isAfter } from '../../../../lib/model/zxid.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { runsOver } from '../election-bugs.ts'
+import { withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 /**
  * Peer 3 is down. Peer 1 is writing its promise of epoch 2, or has promised it and is writing it as the current epoch.

@@ -1,10 +1,10 @@
 /**
  * Members leave or lose their disks right after the first start. The others continue (Z29), or the leader stays (L7).
  */
-import { Roles } from '../../../../lib/core/roles.js'
-import { replaceGetter } from '../../mutants/mutant.js'
-import { type Bug, mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { Roles } from '../../../../lib/core/roles.ts'
+import { replaceGetter } from '../../mutants/mutant.ts'
+import { type Bug, mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 const closesAtOnce: Bug = {
   name: 'a peer closes though the others need it',

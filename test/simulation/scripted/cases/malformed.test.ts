@@ -1,8 +1,8 @@
 /** Election messages that arrive truncated or garbled, at the depth of hosts and codec. */
-import { Dialer } from '../../../../lib/host/links/dialer.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { HostScript } from '../host-script.js'
-import { type Bug, plays } from '../played.js'
+import { Dialer } from '../../../../lib/host/links/dialer.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { HostScript } from '../host-script.ts'
+import { type Bug, plays } from '../played.ts'
 
 const TIMES = 3
 

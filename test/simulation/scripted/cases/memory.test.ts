@@ -1,11 +1,11 @@
 /**
  * Memory may be ahead of the disk, and nothing is lost, whatever fails between the two. Peer 3 of three leads at first.
  */
-import { isAfter, isAtMost, sameZxid, ZERO } from '../../../../lib/model/zxid.js'
-import { ownVoteAtOnce, skippedWhenLate } from '../bugs.js'
-import { withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { isAfter, isAtMost, sameZxid, ZERO } from '../../../../lib/model/zxid.ts'
+import { ownVoteAtOnce, skippedWhenLate } from '../bugs.ts'
+import { withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 describe('what is on its way to the disk', () => {
   plays(

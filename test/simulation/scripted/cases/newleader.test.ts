@@ -1,7 +1,7 @@
 /** NEWLEADER and its acknowledgement, and all that may come between them. Peer 3 of three leads at first. */
-import { ackBeforeNewLeader, ackOnReceipt, commitToAll, epochFirst, newLeaderFirst } from '../bugs.js'
-import { late, withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
+import { ackBeforeNewLeader, ackOnReceipt, commitToAll, epochFirst, newLeaderFirst } from '../bugs.ts'
+import { late, withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
 
 describe('NEWLEADER', () => {
   plays(

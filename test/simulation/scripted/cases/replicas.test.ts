@@ -2,13 +2,13 @@
  * All members agree on the result of a request, on ACLs after a snapshot, and on permissions (ZOOKEEPER-2623, 3306,
  * etcd-14571).
  */
-import { check } from '../../../../lib/core/operations/writes/check.js'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { sameZxid } from '../../../../lib/model/zxid.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { HostScript } from '../host-script.js'
-import { mutant, plays } from '../played.js'
-import { attachRaw } from '../raw-client.js'
+import { check } from '../../../../lib/core/operations/writes/check.ts'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import { sameZxid } from '../../../../lib/model/zxid.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { HostScript } from '../host-script.ts'
+import { mutant, plays } from '../played.ts'
+import { attachRaw } from '../raw-client.ts'
 
 describe('replicas', () => {
   plays(

@@ -2,20 +2,20 @@
  * The order of answers, sequence numbers over restarts, and one-shot watches over reconnects. Peer 3 of three leads at
  * first.
  */
-import { AttachedClient } from '../../../../lib/core/pipeline/clients.js'
-import { ANY_VERSION } from '../../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { AttachedClient } from '../../../../lib/core/pipeline/clients.ts'
+import { ANY_VERSION } from '../../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
 import {
   type CreateMode,
   EPHEMERAL_SEQUENTIAL,
   PERSISTENT,
   PERSISTENT_SEQUENTIAL,
-} from '../../../../lib/model/tree/create-mode.js'
-import { replaceGetter } from '../../mutants/mutant.js'
-import type { Call } from '../../world/simulated-client.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
-import { answerOf, SessionClient } from '../session-client.js'
+} from '../../../../lib/model/tree/create-mode.ts'
+import { replaceGetter } from '../../mutants/mutant.ts'
+import type { Call } from '../../world/simulated-client.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
+import { answerOf, SessionClient } from '../session-client.ts'
 
 function pathOf({ outcome }: Call): string {
   return outcome?.kind === 'answered' && outcome.response.kind === 'created' ? outcome.response.path : ''

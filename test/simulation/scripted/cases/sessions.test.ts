@@ -2,12 +2,12 @@
  * Sessions that end while their requests are in flight, and the ephemerals that end with them. Peer 3 of three leads at
  * first.
  */
-import { Ephemerals } from '../../../../lib/core/tree/tree-contents.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { changeEffects, replaceMethod } from '../../mutants/mutant.js'
-import { type Bug, mutant, plays } from '../played.js'
-import { Script } from '../script.js'
-import { answerOf, SessionClient } from '../session-client.js'
+import { Ephemerals } from '../../../../lib/core/tree/tree-contents.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { changeEffects, replaceMethod } from '../../mutants/mutant.ts'
+import { type Bug, mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
+import { answerOf, SessionClient } from '../session-client.ts'
 
 /** The peers that have this znode now. */
 function where(script: Script, path: string): number[] {

@@ -1,8 +1,8 @@
 /** A peer that is slow, stuck or was paused must not stop the others. Peer 3 of three leads at first. */
-import { leasesForGood, waitsForStreams } from '../election-bugs.js'
-import { withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
+import { leasesForGood, waitsForStreams } from '../election-bugs.ts'
+import { withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
 
 describe('one that is stuck', () => {
   for (const what of [

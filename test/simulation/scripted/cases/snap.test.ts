@@ -1,9 +1,9 @@
 /**
  * A learner that needs the whole tree. Peer 3 of three leads at first and keeps no history older than its checkpoints.
  */
-import { droppedAtInitLimit, electedAgain, installedInMemory } from '../bugs.js'
-import { farBehind } from '../openings.js'
-import { mutant, plays } from '../played.js'
+import { droppedAtInitLimit, electedAgain, installedInMemory } from '../bugs.ts'
+import { farBehind } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
 
 describe('SNAP', () => {
   plays(

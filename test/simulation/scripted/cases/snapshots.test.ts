@@ -3,16 +3,16 @@
  * leads.
  */
 
-import { ANY_VERSION } from '../../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { isAfter, sameZxid, ZERO } from '../../../../lib/model/zxid.js'
-import { farBehind, withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import { Script } from '../script.js'
-import { SessionClient } from '../session-client.js'
-import { laterSessions, midMulti, treeTakenForEmpty } from '../snapshot-bugs.js'
-import type { Writer } from '../writer.js'
+import { ANY_VERSION } from '../../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { isAfter, sameZxid, ZERO } from '../../../../lib/model/zxid.ts'
+import { farBehind, withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import { Script } from '../script.ts'
+import { SessionClient } from '../session-client.ts'
+import { laterSessions, midMulti, treeTakenForEmpty } from '../snapshot-bugs.ts'
+import type { Writer } from '../writer.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 

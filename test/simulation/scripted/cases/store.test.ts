@@ -5,11 +5,11 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
-import { changes, codeOf, history, plain, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { DataDir, flipped, type Pass } from '../../../support/peers/data-dir.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { groupKey } from '../../../../lib/storage/level/leveldb/keys.ts'
+import { changes, codeOf, history, plain, proposals, znode } from '../../../../lib/testing/compliance/storage-values.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { DataDir, flipped, type Pass } from '../../../support/peers/data-dir.ts'
 
 /** On Node.js, LevelDB is `classic-level`, which has more methods than `level` has on every platform. */
 interface Compactable {

@@ -2,10 +2,10 @@
  * TRUNC: exactly the entries that only a deposed leader had are removed, on the disk and in memory. Peer 3 of
  * three leads at first, then peer 2.
  */
-import { appendedBehind, cutForgotten } from '../bugs.js'
-import { withWrites } from '../openings.js'
-import { mutant, plays } from '../played.js'
-import type { Script } from '../script.js'
+import { appendedBehind, cutForgotten } from '../bugs.ts'
+import { withWrites } from '../openings.ts'
+import { mutant, plays } from '../played.ts'
+import type { Script } from '../script.ts'
 
 /** Peer 3 is away with two writes that no other peer has, and peer 2 leads. `common` is the last shared entry. */
 function deposed(leave: (script: Script) => void) {

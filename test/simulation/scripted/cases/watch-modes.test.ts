@@ -3,15 +3,15 @@
  * ZOOKEEPER-4466, 4471, 4472, 4475.
  */
 
-import type { Client } from '../../../../lib/client/client.js'
-import { ClientWatches } from '../../../../lib/core/watch/client-watches.js'
-import { PersistentWatches } from '../../../../lib/core/watch/persistent-watches.js'
-import type { RemoveWatchType } from '../../../../lib/model/messages/request.js'
-import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
-import { replaceMethod } from '../../mutants/mutant.js'
-import { HostScript } from '../host-script.js'
-import { mutant, plays } from '../played.js'
-import { attachRaw } from '../raw-client.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { ClientWatches } from '../../../../lib/core/watch/client-watches.ts'
+import { PersistentWatches } from '../../../../lib/core/watch/persistent-watches.ts'
+import type { RemoveWatchType } from '../../../../lib/model/messages/request.ts'
+import type { TreeChange } from '../../../../lib/model/messages/watch-event.ts'
+import { replaceMethod } from '../../mutants/mutant.ts'
+import { HostScript } from '../host-script.ts'
+import { mutant, plays } from '../played.ts'
+import { attachRaw } from '../raw-client.ts'
 
 describe('events', () => {
   plays(

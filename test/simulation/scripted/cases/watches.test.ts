@@ -2,13 +2,13 @@
  * Watches and observables over partitions, and at members that return by snapshot. Tickets: ZOOKEEPER-706, 1667;
  * etcd-15271, 18089, 19179.
  */
-import type { Client, ZnodeEvent } from '../../../../lib/index.js'
-import type { SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import type { WatchEvent } from '../../../../lib/model/messages/watch-event.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { HostScript } from '../host-script.js'
-import { mutant, plays } from '../played.js'
-import { attachRaw } from '../raw-client.js'
+import type { Client, ZnodeEvent } from '../../../../lib/index.ts'
+import type { SetWatchesRequest } from '../../../../lib/model/messages/request.ts'
+import type { WatchEvent } from '../../../../lib/model/messages/watch-event.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
+import { HostScript } from '../host-script.ts'
+import { mutant, plays } from '../played.ts'
+import { attachRaw } from '../raw-client.ts'
 
 /** Logs are dropped at once. A member that was away returns by snapshot, and its clients attach again. */
 const shortLogs = { checkpointLogBytes: 1024, logBytesKept: 0, logEntriesKept: 0 }

@@ -6,17 +6,17 @@
  * Mirrors storage/level/log/log-store.ts and tree-store.ts.
  */
 
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { invariant } from '../../../../lib/model/invariant.js'
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
-import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
-import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'
-import type { Znode } from '../../../../lib/model/tree/znode.js'
-import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import { requireChained, requireNotBeforeCheckpoint, requireRising } from '../../../../lib/storage/storage.js'
-import { SimulatedMark } from './simulated-watermark.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { invariant } from '../../../../lib/model/invariant.ts'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.ts'
+import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/replica-image.ts'
+import type { SessionRecord } from '../../../../lib/model/tree/session-record.ts'
+import type { Znode } from '../../../../lib/model/tree/znode.ts'
+import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import { requireChained, requireNotBeforeCheckpoint, requireRising } from '../../../../lib/storage/storage.ts'
+import { SimulatedMark } from './simulated-watermark.ts'
 
 export interface Checkpoint {
   readonly generation: number

@@ -6,13 +6,13 @@
  *   database missing (store-3), or a wrong value (store-4).
  */
 
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
-import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { zxidKey } from '../zxid-key.js'
-import { type Checkpoint, type DiskContent, emptyCheckpoint } from './disk-content.js'
-import { type DiskFlaws, rotten, StoredValue } from './disk-flaws.js'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.ts'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { zxidKey } from '../zxid-key.ts'
+import { type Checkpoint, type DiskContent, emptyCheckpoint } from './disk-content.ts'
+import { type DiskFlaws, rotten, StoredValue } from './disk-flaws.ts'
 
 /** Damage to data at rest. A read finds it, at the latest the next start. */
 export const damageKinds = ['rotLog', 'rotTree', 'rotEpochs', 'rotMark', 'rotIdentity', 'lostName', 'oldCopy'] as const

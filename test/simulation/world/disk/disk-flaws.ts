@@ -6,13 +6,13 @@
  *   compares them with the content.
  */
 
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import type { Znode } from '../../../../lib/model/tree/znode.js'
-import { isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import { zxidKey } from '../zxid-key.js'
-import type { Checkpoint, DiskContent } from './disk-content.js'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import type { Znode } from '../../../../lib/model/tree/znode.ts'
+import { isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import { zxidKey } from '../zxid-key.ts'
+import type { Checkpoint, DiskContent } from './disk-content.ts'
 
 /** A value with its checksum, as it is stored. */
 export class StoredValue<T> {

@@ -6,13 +6,13 @@
  * - It only reads. simulated-disk.ts acts on the result.
  * - storage/log-validator.ts validates the log, as in the product.
  */
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { Epochs, HistorySummary } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { formatZxid, isAfter, type Zxid } from '../../../../lib/model/zxid.js'
-import { epochsError, LogValidator } from '../../../../lib/storage/log-validator.js'
-import type { Checkpoint, DiskContent } from './disk-content.js'
-import { type DiskFlaws, readTree } from './disk-flaws.js'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { Epochs, HistorySummary } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { formatZxid, isAfter, type Zxid } from '../../../../lib/model/zxid.ts'
+import { epochsError, LogValidator } from '../../../../lib/storage/log-validator.ts'
+import type { Checkpoint, DiskContent } from './disk-content.ts'
+import { type DiskFlaws, readTree } from './disk-flaws.ts'
 
 export interface Opened {
   readonly epochs: Epochs

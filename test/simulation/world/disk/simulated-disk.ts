@@ -7,25 +7,25 @@
  *   subset, and the last may be torn.
  * Mirrors host/log/log-writer.ts and host/log/checkpointer.ts.
  */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { Input } from '../../../../lib/core/input.js'
-import type { PeerInitial } from '../../../../lib/core/peer.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { LinkId } from '../../../../lib/model/ids.js'
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
-import type { Zxid } from '../../../../lib/model/zxid.js'
-import type { DamageKind } from './disk-damage.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input } from '../../../../lib/core/input.ts'
+import type { PeerInitial } from '../../../../lib/core/peer.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { LinkId } from '../../../../lib/model/ids.ts'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.ts'
+import type { Zxid } from '../../../../lib/model/zxid.ts'
+import type { DamageKind } from './disk-damage.ts'
 import {
   type DiskOperation,
   imageOf,
   type LostHistory,
   SimulatedStore,
   type StoreDependencies,
-} from './simulated-store.js'
+} from './simulated-store.ts'
 
-export type { DiskChange, DiskOperation, LostHistory } from './simulated-store.js'
+export type { DiskChange, DiskOperation, LostHistory } from './simulated-store.ts'
 
 type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
 

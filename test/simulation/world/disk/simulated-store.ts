@@ -5,16 +5,16 @@
  * - Every read is verified.
  * Mirrors storage/level/level-storage.ts.
  */
-import type { Effect } from '../../../../lib/core/effect.js'
-import type { PeerInitial } from '../../../../lib/core/peer.js'
-import { Replica } from '../../../../lib/core/replica.js'
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { sameDigest } from '../../../../lib/model/tree/digest.js'
-import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
-import { isAfter, later, type Zxid } from '../../../../lib/model/zxid.js'
-import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { type Checkpoint, DiskContent } from './disk-content.js'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { PeerInitial } from '../../../../lib/core/peer.ts'
+import { Replica } from '../../../../lib/core/replica.ts'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { sameDigest } from '../../../../lib/model/tree/digest.ts'
+import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/replica-image.ts'
+import { isAfter, later, type Zxid } from '../../../../lib/model/zxid.ts'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { type Checkpoint, DiskContent } from './disk-content.ts'
 import {
   type Backup,
   backUp,
@@ -24,9 +24,9 @@ import {
   loseEntries,
   misdirectEntry,
   mixTrees,
-} from './disk-damage.js'
-import { DiskFlaws, readLog, readTree, StoredValue } from './disk-flaws.js'
-import { corrupt, DiskOpening } from './disk-opening.js'
+} from './disk-damage.ts'
+import { DiskFlaws, readLog, readTree, StoredValue } from './disk-flaws.ts'
+import { corrupt, DiskOpening } from './disk-opening.ts'
 
 type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>
 /** Operations that are written in the order requested. */

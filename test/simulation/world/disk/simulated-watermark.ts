@@ -4,8 +4,8 @@
  * - Due writes take effect when the watermark is next used, so a write costs no event.
  * Mirrors storage/level/log/durable-watermark.ts.
  */
-import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import { sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
+import type { Epochs } from '../../../../lib/model/messages/log-summary.ts'
+import { sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
 
 export interface Mark {
   readonly generation: number

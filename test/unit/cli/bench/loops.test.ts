@@ -1,10 +1,10 @@
 /** The loops, statistics and delay of `vivarium bench`, on a clock and timers that only the test advances. */
 import { mock } from 'node:test'
 import { expect } from 'chai'
-import { Latencies } from '../../../../lib/cli/bench/latencies.js'
-import { closedLoop, monotonicMs, openLoop, type StartCall } from '../../../../lib/cli/bench/loops.js'
-import { delayed } from '../../../../lib/cli/bench/transports.js'
-import type { Connection, ConnectionHandlers } from '../../../../lib/index.js'
+import { Latencies } from '../../../../lib/cli/bench/latencies.ts'
+import { closedLoop, monotonicMs, openLoop, type StartCall } from '../../../../lib/cli/bench/loops.ts'
+import { delayed } from '../../../../lib/cli/bench/transports.ts'
+import type { Connection, ConnectionHandlers } from '../../../../lib/index.ts'
 
 describe('on virtual time, vivarium bench', () => {
   let now: number

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { wordsOf } from '../../../../lib/cli/shell/words.js'
+import { wordsOf } from '../../../../lib/cli/shell/words.ts'
 
 describe('the shell', () => {
   it('takes every JSON object and array for one word', async () => {

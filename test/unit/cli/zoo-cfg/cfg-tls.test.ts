@@ -1,8 +1,8 @@
 /** The keys of zoo.cfg for TLS, SASL and the Unix socket, and the JAAS file. */
 import { expect } from 'chai'
-import { readJaasUsers } from '../../../../lib/cli/zoo-cfg/cfg-sasl.js'
-import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
-import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
+import { readJaasUsers } from '../../../../lib/cli/zoo-cfg/cfg-sasl.ts'
+import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.ts'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
 
 const JAAS = String.raw`
 /* user_old="gone"; */

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
+import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.ts'
 
 describe('the scheme ensemble', () => {
   it('is read from zoo.cfg', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { op } from '../../../../lib/client/calls/transaction.js'
-import { refused } from '../../../support/refusal.js'
-import { type World, world } from '../world.js'
+import { op } from '../../../../lib/client/calls/transaction.ts'
+import { refused } from '../../../support/refusal.ts'
+import { type World, world } from '../world.ts'
 
 async function worldWithMultiRead(): Promise<World> {
   const made = await world()

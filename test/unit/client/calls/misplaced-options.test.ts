@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { refused } from '../../../support/refusal.js'
-import { onePeer } from '../shared/one-peer.js'
+import { refused } from '../../../support/refusal.ts'
+import { onePeer } from '../shared/one-peer.ts'
 
 describe('options in the place of the value of create', () => {
   const world = onePeer()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { planRetry, type RetryFacts, type TurnState } from '../../../../lib/client/calls/retry-plan.js'
+import { planRetry, type RetryFacts, type TurnState } from '../../../../lib/client/calls/retry-plan.ts'
 
 const FIRST_LOSS: RetryFacts = {
   cause: 'changed',

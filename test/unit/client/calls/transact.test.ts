@@ -1,14 +1,14 @@
 /** C18: a transaction is atomic. A fake ensemble lets other clients write between two of its steps. */
 
 import { expect } from 'chai'
-import type { TransactionView } from '../../../../lib/client/calls/transaction-view.js'
-import { type Client, openClient } from '../../../../lib/client/client.js'
-import { json, text } from '../../../../lib/client/values/codec.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { contents, FakeChannel } from '../../../support/fake-channel.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, steady, type World, world } from '../world.js'
+import type { TransactionView } from '../../../../lib/client/calls/transaction-view.ts'
+import { type Client, openClient } from '../../../../lib/client/client.ts'
+import { json, text } from '../../../../lib/client/values/codec.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { contents, FakeChannel } from '../../../support/fake-channel.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, steady, type World, world } from '../world.ts'
 
 type View = TransactionView<string>
 

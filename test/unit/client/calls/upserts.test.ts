@@ -1,10 +1,10 @@
 /** Concurrent calls that create missing znodes and parents. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { type Client, Permission, type Stat, sharedMap, text } from '../../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
+import { type Client, Permission, type Stat, sharedMap, text } from '../../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
 
 const UPSERT = { upsert: true, parents: true }
 

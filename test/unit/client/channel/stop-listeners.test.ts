@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { StopListeners } from '../../../../lib/client/channel/channel.js'
+import { StopListeners } from '../../../../lib/client/channel/channel.ts'
 
 describe('the listeners for the stop of a replica', () => {
   it('R3: are called once each, also one that comes after the stop', async () => {

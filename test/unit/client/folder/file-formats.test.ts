@@ -3,9 +3,9 @@
 import { parseEnv as parseAsNode } from 'node:util'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { parseEnv } from '../../../../lib/client/folder/env-file.js'
-import { type FileFormat, formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.js'
-import { NOT_UTF8 } from '../../../support/saved-text.js'
+import { parseEnv } from '../../../../lib/client/folder/env-file.ts'
+import { type FileFormat, formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.ts'
+import { NOT_UTF8 } from '../../../support/saved-text.ts'
 
 const read = async (text: string | Buffer, format: FileFormat): Promise<unknown> =>
   JSON.parse(await jsonOf(Buffer.from(text as string), format))

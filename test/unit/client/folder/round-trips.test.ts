@@ -1,8 +1,8 @@
 /** What goes into a file comes out of it, or is refused with its cause: from a value to a file, and from a file on. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { FileFault } from '../../../../lib/client/folder/file-fault.js'
-import { type FileFormat, fileText, jsonOf } from '../../../../lib/client/folder/file-formats.js'
+import { FileFault } from '../../../../lib/client/folder/file-fault.ts'
+import { type FileFormat, fileText, jsonOf } from '../../../../lib/client/folder/file-formats.ts'
 
 const runs = { seed: 1, numRuns: 300 }
 const signs = [...'a1 #"\'`\n\r\t\\=n$:-,[]{}&*!|>%@?~.\u00a0\u0085\u200b\u2028\ufeff\x00\x7f\ud800😀']

@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { parseJson, parseJsonFile } from '../../../../lib/client/folder/strict-json.js'
+import { parseJson, parseJsonFile } from '../../../../lib/client/folder/strict-json.ts'
 
 const outcome = (parse: () => unknown): unknown => {
   try {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { SubtreeFeedReceiver } from '../../../../lib/client/channel/subtree-feed.js'
-import { followWithLogins } from '../../../../lib/client/mirror/mirror-feed.js'
-import { type AuthScheme, CREATOR_ALL_ACL, text } from '../../../../lib/index.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { loggerWith } from '../../../support/peers/loggers.js'
+import type { SubtreeFeedReceiver } from '../../../../lib/client/channel/subtree-feed.ts'
+import { followWithLogins } from '../../../../lib/client/mirror/mirror-feed.ts'
+import { type AuthScheme, CREATOR_ALL_ACL, text } from '../../../../lib/index.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { loggerWith } from '../../../support/peers/loggers.ts'
 
 describe('a mirror of a client with a login', () => {
   it('W14: keeps its former feed until the one with a new login has a state', () => {

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import type { Mirror } from '../../../../lib/client/mirror/mirror.js'
-import { type Codec, json } from '../../../../lib/client/values/codec.js'
-import { withSchema } from '../../../../lib/client/values/schema.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import type { Mirror } from '../../../../lib/client/mirror/mirror.ts'
+import { type Codec, json } from '../../../../lib/client/values/codec.ts'
+import { withSchema } from '../../../../lib/client/values/schema.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('mirror', () => {
   failOnUnhandledRejections()

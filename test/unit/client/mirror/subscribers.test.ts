@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { Observable, type Subscription } from 'rxjs'
-import { Subscribers } from '../../../../lib/client/mirror/subscribers.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
+import { Subscribers } from '../../../../lib/client/mirror/subscribers.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
 
 describe('Subscribers', () => {
   const many = 10_000

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { VersionedMap } from '../../../../lib/client/mirror/versioned-map.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import { VersionedMap } from '../../../../lib/client/mirror/versioned-map.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
 
 describe('VersionedMap', () => {
   it('has snapshots that stay as they were, whenever and however they are read', () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { type HeldSession, internalsOf } from '../../../../lib/client/session/client-internals.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import { type HeldSession, internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import type { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('the ports of a client', () => {
   failOnUnhandledRejections()

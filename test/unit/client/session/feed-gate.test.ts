@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
-import type { ChannelReceiver } from '../../../../lib/client/channel/channel.js'
-import { FeedGate } from '../../../../lib/client/session/feed-gate.js'
-import { queueOf } from '../../../../lib/model/tree/ticket-paths.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import type { ChannelReceiver } from '../../../../lib/client/channel/channel.ts'
+import { FeedGate } from '../../../../lib/client/session/feed-gate.ts'
+import { queueOf } from '../../../../lib/model/tree/ticket-paths.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 /** Whether an event, or the reply to a request, waits for a feed of /map that is behind. */
 async function isHeld(message: object, precedesGrants: boolean): Promise<boolean> {

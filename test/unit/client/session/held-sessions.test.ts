@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 
 describe('the time until which a session is held', () => {
   let ensemble: Ensemble

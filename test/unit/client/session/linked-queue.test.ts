@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { type Linked, LinkedQueue } from '../../../../lib/client/session/linked-queue.js'
+import { type Linked, LinkedQueue } from '../../../../lib/client/session/linked-queue.ts'
 
 interface Item extends Linked<Item> {
   readonly id: number

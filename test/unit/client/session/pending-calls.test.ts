@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { type Abandon, PendingCalls } from '../../../../lib/client/session/pending-calls.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { DONE } from '../../../../lib/model/messages/response.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { type Abandon, PendingCalls } from '../../../../lib/client/session/pending-calls.ts'
+import type { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { DONE } from '../../../../lib/model/messages/response.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 describe('pending calls', () => {
   it('C2: sends in order, settles each call exactly once, and forgets everything in the end', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { DeadlineTimer, SessionTimers } from '../../../../lib/client/session/session-timers.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { DeadlineTimer, SessionTimers } from '../../../../lib/client/session/session-timers.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 describe('timers of a session', () => {
   let clock: VirtualClock

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { ClientRequest, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import { errorResponse } from '../../../../lib/model/messages/response.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import type { ClientRequest, SetWatchesRequest } from '../../../../lib/model/messages/request.ts'
+import { errorResponse } from '../../../../lib/model/messages/response.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('session', () => {
   failOnUnhandledRejections()

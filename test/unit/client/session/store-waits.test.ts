@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import type { PendingCall } from '../../../../lib/client/session/pending-calls.js'
-import type { Reconnector } from '../../../../lib/client/session/reconnector.js'
-import { SessionTimers } from '../../../../lib/client/session/session-timers.js'
-import { StoreWaits } from '../../../../lib/client/session/store-waits.js'
-import type { DurabilityReport } from '../../../../lib/model/messages/durability.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import { type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { settled, VirtualClock } from '../../../support/virtual-clock.js'
+import type { PendingCall } from '../../../../lib/client/session/pending-calls.ts'
+import type { Reconnector } from '../../../../lib/client/session/reconnector.ts'
+import { SessionTimers } from '../../../../lib/client/session/session-timers.ts'
+import { StoreWaits } from '../../../../lib/client/session/store-waits.ts'
+import type { DurabilityReport } from '../../../../lib/model/messages/durability.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import { type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { settled, VirtualClock } from '../../../support/virtual-clock.ts'
 
 /** A client that has seen 1:5. `ends` has how each wait has ended. */
 function scripted() {

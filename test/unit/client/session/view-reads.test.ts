@@ -1,10 +1,10 @@
 /** C18: work that outlasts the function of a transaction may fail unseen, so nothing of it is committed. */
 import { expect } from 'chai'
-import type { TransactionView } from '../../../../lib/client/calls/transaction-view.js'
-import { json } from '../../../../lib/client/values/codec.js'
-import { contents } from '../../../support/fake-channel.js'
-import { refused, rejectionOf } from '../../../support/refusal.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import type { TransactionView } from '../../../../lib/client/calls/transaction-view.ts'
+import { json } from '../../../../lib/client/values/codec.ts'
+import { contents } from '../../../support/fake-channel.ts'
+import { refused, rejectionOf } from '../../../support/refusal.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 type View = TransactionView<string>
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, type World, world } from '../world.ts'
 
 describe('a word under a coercion', () => {
   let w: World

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { z } from 'zod'
-import { formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.js'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { closeWorld, type World, world } from '../world.js'
+import { formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.ts'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { closeWorld, type World, world } from '../world.ts'
 
 describe('settings from a synced file', () => {
   let w: World

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { z } from 'zod'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, type World, world } from '../world.ts'
 
 describe('a list in settings', () => {
   let w: World

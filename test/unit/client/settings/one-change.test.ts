@@ -1,9 +1,9 @@
 /** Without a schema, one changed znode is merged alone. The result must be that of merging all sources. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, type World, world } from '../world.ts'
 
 describe('a change of one znode below settings', () => {
   let w: World

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { z } from 'zod'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { refused } from '../../../support/refusal.js'
-import { closeWorld, type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { refused } from '../../../support/refusal.ts'
+import { closeWorld, type World, world } from '../world.ts'
 
 describe('a name in secrets', () => {
   let w: World

@@ -2,12 +2,12 @@ import { type } from 'arktype'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { cbor } from '../../../../lib/peer.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { cbor } from '../../../../lib/peer.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('settings', () => {
   failOnUnhandledRejections()

@@ -2,11 +2,11 @@ import { type } from 'arktype'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { MergedSources, schemaLike } from '../../../../lib/client/settings/merged-sources.js'
-import { readingsOf, typeNameOf } from '../../../../lib/client/settings/readings.js'
-import { typesOf } from '../../../../lib/client/settings/text-types.js'
-import { validateMerged } from '../../../../lib/client/settings/validation.js'
-import type { StandardSchema } from '../../../../lib/client/values/schema.js'
+import { MergedSources, schemaLike } from '../../../../lib/client/settings/merged-sources.ts'
+import { readingsOf, typeNameOf } from '../../../../lib/client/settings/readings.ts'
+import { typesOf } from '../../../../lib/client/settings/text-types.ts'
+import { validateMerged } from '../../../../lib/client/settings/validation.ts'
+import type { StandardSchema } from '../../../../lib/client/values/schema.ts'
 
 type Fields = Record<string, unknown>
 

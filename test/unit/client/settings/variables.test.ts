@@ -4,8 +4,8 @@ import { expect } from 'chai'
 import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { settings } from '../../../../lib/client/settings/settings.js'
-import { type World, world } from '../world.js'
+import { settings } from '../../../../lib/client/settings/settings.ts'
+import { type World, world } from '../world.ts'
 
 describe('a variable', () => {
   let w: World

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
 import * as z from 'zod'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { ttlPath } from '../../../../lib/client/shared/recorded-ttl.js'
-import { type Client, json, op, Peer, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.js'
-import { Permission } from '../../../../lib/model/tree/acl.js'
-import type { Clock } from '../../../../lib/platform/clock.js'
-import { record, resultOf, upTo } from '../../../support/peers/observations.js'
-import { rejectionOf } from '../../../support/refusal.js'
-import { onePeer } from './one-peer.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { ttlPath } from '../../../../lib/client/shared/recorded-ttl.ts'
+import { type Client, json, op, Peer, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.ts'
+import { Permission } from '../../../../lib/model/tree/acl.ts'
+import type { Clock } from '../../../../lib/platform/clock.ts'
+import { record, resultOf, upTo } from '../../../support/peers/observations.ts'
+import { rejectionOf } from '../../../support/refusal.ts'
+import { onePeer } from './one-peer.ts'
 
 const [MINUTE, HOUR] = [60_000, 3_600_000]
 const READ_ONLY = [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }]

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import { z } from 'zod'
-import { listConsumers, rowsOf } from '../../../../lib/client/calls/consumer-list.js'
-import { MapKeys } from '../../../../lib/client/session/map-keys.js'
-import { json, sharedMap, ZooKeeperError } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { listConsumers, rowsOf } from '../../../../lib/client/calls/consumer-list.ts'
+import { MapKeys } from '../../../../lib/client/session/map-keys.ts'
+import { json, sharedMap, ZooKeeperError } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 const KEY = 'sid-7f3a 9c41'
 

@@ -1,5 +1,5 @@
-import { type Client, type ClientOptions, json } from '../../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { type Client, type ClientOptions, json } from '../../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 
 /** Gives each test of a suite its own peer, a client with json, and the warnings of its log. */
 export function onePeer(options: ClientOptions<unknown> = {}) {

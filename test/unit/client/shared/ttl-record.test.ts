@@ -1,9 +1,9 @@
 /** What the record of a map's ttl is good for, and whom it must not disturb. */
 import { expect } from 'chai'
-import { UNDO, type UndoOptions } from '../../../../lib/client/calls/history.js'
-import { type Client, json, sharedMap } from '../../../../lib/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { rejectionOf } from '../../../support/refusal.js'
+import { UNDO, type UndoOptions } from '../../../../lib/client/calls/history.ts'
+import { type Client, json, sharedMap } from '../../../../lib/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { rejectionOf } from '../../../support/refusal.ts'
 
 const [MAP, TTL] = ['/shop/codes', 60_000]
 const undo: UndoOptions = { [UNDO]: { force: false, dryRun: false } }

@@ -12,9 +12,9 @@ import {
   sharedValue,
   text,
   withSchema,
-} from '../../../../lib/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { onePeer } from './one-peer.js'
+} from '../../../../lib/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { onePeer } from './one-peer.ts'
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
 const exactly =

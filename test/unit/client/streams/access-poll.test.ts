@@ -1,13 +1,13 @@
 /** What the polls for new ACLs cost, over a scripted channel. */
 import { expect } from 'chai'
-import { Session } from '../../../../lib/client/session/session.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/index.js'
-import { errorResponse } from '../../../../lib/model/messages/response.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
-import { record } from '../../../support/peers/observations.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import { Session } from '../../../../lib/client/session/session.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/index.ts'
+import { errorResponse } from '../../../../lib/model/messages/response.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('W22: the poll for new ACLs', () => {
   failOnUnhandledRejections()

@@ -1,11 +1,11 @@
 /** What the streams make of data that do not decode, and how often they decode. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { json } from '../../../../lib/client/values/codec.js'
-import { record } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import { json } from '../../../../lib/client/values/codec.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 describe('decoding in streams', () => {
   failOnUnhandledRejections()

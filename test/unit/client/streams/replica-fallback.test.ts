@@ -1,16 +1,16 @@
 /** State streams without a quorum, over a scripted channel whose replica answers without a session. */
 import { expect } from 'chai'
 import type { Observable } from 'rxjs'
-import type { Channel } from '../../../../lib/client/channel/channel.js'
-import { type Client, openClient } from '../../../../lib/client/client.js'
-import type { StateOrigin } from '../../../../lib/client/streams/streams.js'
-import { text } from '../../../../lib/client/values/codec.js'
-import { errorResponse, type ResponseAt } from '../../../../lib/model/messages/response.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { FakeChannel, FakeEnsemble } from '../../../support/fake-channel.js'
-import { record } from '../../../support/peers/observations.js'
-import { settled, VirtualClock } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, steady, type World } from '../world.js'
+import type { Channel } from '../../../../lib/client/channel/channel.ts'
+import { type Client, openClient } from '../../../../lib/client/client.ts'
+import type { StateOrigin } from '../../../../lib/client/streams/streams.ts'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { errorResponse, type ResponseAt } from '../../../../lib/model/messages/response.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { FakeChannel, FakeEnsemble } from '../../../support/fake-channel.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { settled, VirtualClock } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, steady, type World } from '../world.ts'
 
 describe('a state stream without a quorum', () => {
   failOnUnhandledRejections()

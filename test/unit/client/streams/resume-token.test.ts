@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { ResumeTokens } from '../../../../lib/client/streams/resume-token.js'
+import { ResumeTokens } from '../../../../lib/client/streams/resume-token.ts'
 
 describe('resume tokens', () => {
   it('keep their text, because applications store them', () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { BehaviorSubject, NEVER, Observable, of, Subject, throwError } from 'rxjs'
-import { iterate, Overflow } from '../../../../lib/client/streams/slow-subscribers.js'
-import { refused } from '../../../support/refusal.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, world } from '../world.js'
+import { iterate, Overflow } from '../../../../lib/client/streams/slow-subscribers.ts'
+import { refused } from '../../../support/refusal.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { failOnUnhandledRejections, world } from '../world.ts'
 
 async function all<T>(values: AsyncIterable<T>): Promise<T[]> {
   const seen: T[] = []

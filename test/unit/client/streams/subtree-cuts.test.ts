@@ -1,11 +1,11 @@
 /** Consistent cuts of a subtree from events and reads, while writers change it between any two answers. */
 import { expect } from 'chai'
-import { SubtreeCuts } from '../../../../lib/client/streams/subtree-cuts.js'
-import type { ReadStep } from '../../../../lib/model/messages/request.js'
-import type { ReadStepResponse } from '../../../../lib/model/messages/response.js'
-import type { Stat } from '../../../../lib/model/tree/znode.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import { SubtreeCuts } from '../../../../lib/client/streams/subtree-cuts.ts'
+import type { ReadStep } from '../../../../lib/model/messages/request.ts'
+import type { ReadStepResponse } from '../../../../lib/model/messages/response.ts'
+import type { Stat } from '../../../../lib/model/tree/znode.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
 
 /** Checks each exact state against the history. Returns how many states of each kind were found. */
 function race(seed: number, znodes: number, writesPerAnswer: number, writes = 600) {

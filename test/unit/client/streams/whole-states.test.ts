@@ -1,11 +1,11 @@
 /** `subtree$` over a scripted channel, while transfers keep the sum of some accounts at zero. */
 import { expect } from 'chai'
-import type { SubtreeState } from '../../../../lib/client/streams/streams.js'
-import { errorResponse } from '../../../../lib/model/messages/response.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { record } from '../../../support/peers/observations.js'
-import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
+import type { SubtreeState } from '../../../../lib/client/streams/streams.ts'
+import { errorResponse } from '../../../../lib/model/messages/response.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { record } from '../../../support/peers/observations.ts'
+import { settled } from '../../../support/virtual-clock.ts'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.ts'
 
 const sumOf = ({ znodes }: SubtreeState<string>): number =>
   [...znodes.values()].reduce((sum, { value }) => sum + Number(value), 0)

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decodeValue, encodeValue, json, makeCodec, raw, text } from '../../../../lib/client/values/codec.js'
-import { cbor } from '../../../../lib/peer.js'
+import { decodeValue, encodeValue, json, makeCodec, raw, text } from '../../../../lib/client/values/codec.ts'
+import { cbor } from '../../../../lib/peer.ts'
 
 describe('codec', () => {
   it('gives back what was encoded', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { text } from '../../../../lib/client/values/codec.js'
-import { unmarkChanges } from '../../../../lib/client/values/default-marks.js'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { unmarkChanges } from '../../../../lib/client/values/default-marks.ts'
 
 /** A `~` stands for the mark. */
 const bytesOf = (json: string) => text.encode(json.replaceAll('~', '\t \t'))

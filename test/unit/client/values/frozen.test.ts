@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { deepFreeze, isSameValue } from '../../../../lib/client/values/frozen.js'
+import { deepFreeze, isSameValue } from '../../../../lib/client/values/frozen.ts'
 
 describe('deepFreeze', () => {
   it('protects everything that data consist of, also below what was frozen before', () => {

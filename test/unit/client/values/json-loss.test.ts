@@ -14,10 +14,10 @@ import {
   sharedValue,
   text,
   withSchema,
-} from '../../../../lib/index.js'
-import { Group, Queue, Topic } from '../../../../lib/recipes/index.js'
-import { refused } from '../../../support/refusal.js'
-import { onePeer } from '../shared/one-peer.js'
+} from '../../../../lib/index.ts'
+import { Group, Queue, Topic } from '../../../../lib/recipes/index.ts'
+import { refused } from '../../../support/refusal.ts'
+import { onePeer } from '../shared/one-peer.ts'
 
 type Write = (zk: Client<unknown>, value: unknown) => Promise<unknown>
 

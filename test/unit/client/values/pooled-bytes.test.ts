@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { pooledRaw } from '../../../../lib/client/streams/changes.js'
+import { pooledRaw } from '../../../../lib/client/streams/changes.ts'
 
 describe('pooled bytes', () => {
   it('are copies that do not overlap', () => {

@@ -4,11 +4,11 @@ import { expect } from 'chai'
 import * as v from 'valibot'
 import * as z from 'zod'
 import * as z3 from 'zod/v3'
-import { json, sharedValue, withSchema } from '../../../../lib/index.js'
-import { rejectionOf } from '../../../support/refusal.js'
-import { onePeer } from '../shared/one-peer.js'
-import type { Value } from '../shared/random-edits/libraries.js'
-import { CALLS } from '../shared/random-edits/trials.js'
+import { json, sharedValue, withSchema } from '../../../../lib/index.ts'
+import { rejectionOf } from '../../../support/refusal.ts'
+import { onePeer } from '../shared/one-peer.ts'
+import type { Value } from '../shared/random-edits/libraries.ts'
+import { CALLS } from '../shared/random-edits/trials.ts'
 
 let caught = 0
 const fallback =

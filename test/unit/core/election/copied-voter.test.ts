@@ -1,10 +1,10 @@
 /** E7: the steps of an election with voters whose files are copies. test/simulation/fleet/copies has whole runs. */
 import { expect } from 'chai'
-import { CopiedVoter } from '../../../../lib/core/election/copied-voter.js'
-import type { LinkId, PeerId } from '../../../../lib/model/ids.js'
-import type { Notification } from '../../../../lib/model/messages/messages.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { Bench } from '../core-bench.js'
+import { CopiedVoter } from '../../../../lib/core/election/copied-voter.ts'
+import type { LinkId, PeerId } from '../../../../lib/model/ids.ts'
+import type { Notification } from '../../../../lib/model/messages/messages.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { Bench } from '../core-bench.ts'
 
 const epochs = (epoch: number) => ({ accepted: epoch, current: epoch })
 const vote = (leader: number, epoch: number) => ({ leader: leader as PeerId, zxid: ZERO, epoch })

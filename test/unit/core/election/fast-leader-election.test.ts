@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { type Decision, FastLeaderElection } from '../../../../lib/core/election/fast-leader-election.js'
-import { isBetter, type Vote } from '../../../../lib/core/election/vote.js'
-import { protocolOptions } from '../../../../lib/core/protocol-options.js'
-import { majority } from '../../../../lib/core/quorum/quorum.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Notification, RoleName } from '../../../../lib/model/messages/messages.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { type Decision, FastLeaderElection } from '../../../../lib/core/election/fast-leader-election.ts'
+import { isBetter, type Vote } from '../../../../lib/core/election/vote.ts'
+import { protocolOptions } from '../../../../lib/core/protocol-options.ts'
+import { majority } from '../../../../lib/core/quorum/quorum.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Notification, RoleName } from '../../../../lib/model/messages/messages.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 const peer = (id: number): PeerId => id as PeerId
 const vote = (leader: number, epoch: number, counter: number): Vote => ({

@@ -1,9 +1,9 @@
 /** Members that leave just after the first start (Z29), and how long a closing peer waits for the others (L7). */
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { Bench } from '../core-bench.js'
-import { logOf } from '../zab/zab-world.js'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { Bench } from '../core-bench.ts'
+import { logOf } from '../zab/zab-world.ts'
 
 const FRESH = { accepted: 0, current: 0 }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { HeardNotifications } from '../../../../lib/core/election/heard-notifications.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Notification } from '../../../../lib/model/messages/messages.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { HeardNotifications } from '../../../../lib/core/election/heard-notifications.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Notification } from '../../../../lib/model/messages/messages.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 const [one, two, three] = [1, 2, 3] as PeerId[] as [PeerId, PeerId, PeerId]
 

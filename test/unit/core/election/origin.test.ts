@@ -1,8 +1,8 @@
 /** An ensemble that starts again from the data of one member, on an operator's order (Z29). */
 import { expect } from 'chai'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { Bench } from '../core-bench.js'
-import { logOf } from '../zab/zab-world.js'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { Bench } from '../core-bench.ts'
+import { logOf } from '../zab/zab-world.ts'
 
 const LOG = logOf(3, 4)
 const FRESH = { accepted: 0, current: 0 }

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { ProbeTimeout } from '../../../../lib/core/liveness/probe-timeout.js'
-import { protocolOptions } from '../../../../lib/core/protocol-options.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
-import { Bench } from '../core-bench.js'
-import { create } from '../pipeline/pipeline-world.js'
+import { ProbeTimeout } from '../../../../lib/core/liveness/probe-timeout.ts'
+import { protocolOptions } from '../../../../lib/core/protocol-options.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.ts'
+import { Bench } from '../core-bench.ts'
+import { create } from '../pipeline/pipeline-world.ts'
 
 /** Three voters, of which 3 leads, and observer 4. Each has a client. */
 class Ensemble extends Bench {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { LinkId, PeerId } from '../../../../lib/model/ids.js'
-import { Bench } from '../core-bench.js'
-import { create } from '../pipeline/pipeline-world.js'
+import type { LinkId, PeerId } from '../../../../lib/model/ids.ts'
+import { Bench } from '../core-bench.ts'
+import { create } from '../pipeline/pipeline-world.ts'
 
 describe("the core's record of a member", () => {
   const TICK_MS = 2000

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { WriteRequest } from '../../../../lib/model/messages/request.js'
-import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { Bench, create } from './bench.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { WriteRequest } from '../../../../lib/model/messages/request.ts'
+import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { Bench, create } from './bench.ts'
 
 const unknown = '0900000000000009' as SessionId
 

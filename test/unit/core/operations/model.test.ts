@@ -1,13 +1,13 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../../lib/core/replica.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import { sessionOf } from '../../../../lib/model/tree/znode.js'
-import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
-import { Bench, codeOf, OTHER, SESSION } from './bench.js'
-import { type RandomWrite, writes } from './random-requests.js'
-import { ReferenceTree } from './reference-tree.js'
+import { applyTxn } from '../../../../lib/core/operations/apply-txn.ts'
+import { Replica } from '../../../../lib/core/replica.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import { sessionOf } from '../../../../lib/model/tree/znode.ts'
+import { bytesOfData } from '../../../../lib/model/tree/znode-data.ts'
+import { Bench, codeOf, OTHER, SESSION } from './bench.ts'
+import { type RandomWrite, writes } from './random-requests.ts'
+import { ReferenceTree } from './reference-tree.ts'
 
 const runs = fc.array(writes, { maxLength: 60, size: 'max' })
 

@@ -1,14 +1,14 @@
 import { expect } from 'chai'
-import type { CreateRequest, ReapRequest } from '../../../../lib/model/messages/request.js'
+import type { CreateRequest, ReapRequest } from '../../../../lib/model/messages/request.ts'
 import {
   CONTAINER,
   createModeFromFlag,
   EPHEMERAL,
   type Lifetime,
   PERSISTENT_WITH_TTL,
-} from '../../../../lib/model/tree/create-mode.js'
-import { CONTAINER_SENTINEL, ttlSentinel } from '../../../../lib/model/tree/znode.js'
-import { Bench, codeOf, create, OTHER, SESSION } from './bench.js'
+} from '../../../../lib/model/tree/create-mode.ts'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../../lib/model/tree/znode.ts'
+import { Bench, codeOf, create, OTHER, SESSION } from './bench.ts'
 
 const container: Partial<CreateRequest> = { mode: CONTAINER, lifetime: { kind: 'container' } }
 const ttl = (ttlMs: number): Partial<CreateRequest> => ({ mode: PERSISTENT_WITH_TTL, lifetime: { kind: 'ttl', ttlMs } })

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { ReplyCode } from '../../../../lib/model/errors.js'
-import type { WriteRequest } from '../../../../lib/model/messages/request.js'
-import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
+import type { ReplyCode } from '../../../../lib/model/errors.ts'
+import type { WriteRequest } from '../../../../lib/model/messages/request.ts'
+import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.ts'
 import {
   CONTAINER,
   createModeFromFlag,
@@ -11,8 +11,8 @@ import {
   PERSISTENT_SEQUENTIAL,
   PERSISTENT_WITH_TTL,
   UNKNOWN_MODE,
-} from '../../../../lib/model/tree/create-mode.js'
-import { ALICE, Bench, codeOf, create, NOBODY, OTHER } from './bench.js'
+} from '../../../../lib/model/tree/create-mode.ts'
+import { ALICE, Bench, codeOf, create, NOBODY, OTHER } from './bench.ts'
 
 const only = (perms: number): Acl => [{ perms, scheme: 'digest', id: 'alice:hash' }]
 const INVALID: Acl = [{ perms: 31, scheme: 'none', id: 'x' }]

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { PendingSessions } from '../../../../lib/core/operations/pending-sessions.js'
-import { SessionTable } from '../../../../lib/core/session/session-table.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { OTHER, SESSION } from './bench.js'
+import { PendingSessions } from '../../../../lib/core/operations/pending-sessions.ts'
+import { SessionTable } from '../../../../lib/core/session/session-table.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { OTHER, SESSION } from './bench.ts'
 
 describe('pending sessions', () => {
   it('S4: a session is live from its creation to its closing, as prepared', () => {

@@ -4,12 +4,12 @@
  * - Each row is tested with every single permission, for every kind of requester.
  */
 import { expect } from 'chai'
-import { isRead } from '../../../../lib/core/operations/operations.js'
-import type { MultiStep, ReadStep, Request, RequestKind, WriteRequest } from '../../../../lib/model/messages/request.js'
-import type { Response } from '../../../../lib/model/messages/response.js'
-import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, TRUSTED } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { ALICE, Bench, NOBODY, SESSION, ZERO } from './bench.js'
+import { isRead } from '../../../../lib/core/operations/operations.ts'
+import type { MultiStep, ReadStep, Request, RequestKind, WriteRequest } from '../../../../lib/model/messages/request.ts'
+import type { Response } from '../../../../lib/model/messages/response.ts'
+import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, TRUSTED } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { ALICE, Bench, NOBODY, SESSION, ZERO } from './bench.ts'
 
 const { READ, WRITE, CREATE, DELETE, ADMIN } = Permission
 

@@ -1,10 +1,10 @@
 /** Random writes to a few paths, so that they interact. Most are valid, and many conflict. */
 import * as fc from 'fast-check'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { CreateRequest, MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
-import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
-import { createModeFromFlag, type Lifetime, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { OTHER, SESSION } from './bench.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { CreateRequest, MultiStep, WriteRequest } from '../../../../lib/model/messages/request.ts'
+import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.ts'
+import { createModeFromFlag, type Lifetime, PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { OTHER, SESSION } from './bench.ts'
 
 const name = fc.constantFrom('a', 'b')
 export const paths = fc.oneof(

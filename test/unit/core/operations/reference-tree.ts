@@ -4,10 +4,10 @@
  * requester here is trusted.
  */
 
-import type { MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
-import type { Acl } from '../../../../lib/model/tree/acl.js'
-import type { CreateMode, Lifetime } from '../../../../lib/model/tree/create-mode.js'
-import type { Owner } from '../../../../lib/model/tree/znode.js'
+import type { MultiStep, WriteRequest } from '../../../../lib/model/messages/request.ts'
+import type { Acl } from '../../../../lib/model/tree/acl.ts'
+import type { CreateMode, Lifetime } from '../../../../lib/model/tree/create-mode.ts'
+import type { Owner } from '../../../../lib/model/tree/znode.ts'
 
 interface Node {
   data: number[] | null

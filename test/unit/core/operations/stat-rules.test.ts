@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../../lib/core/replica.js'
-import { InvariantViolation } from '../../../../lib/model/invariant.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { EPHEMERAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/tree/create-mode.js'
-import type { Znode } from '../../../../lib/model/tree/znode.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { Bench, bytes, codeOf, create, OTHER, SESSION } from './bench.js'
+import { applyTxn } from '../../../../lib/core/operations/apply-txn.ts'
+import { Replica } from '../../../../lib/core/replica.ts'
+import { InvariantViolation } from '../../../../lib/model/invariant.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { EPHEMERAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/tree/create-mode.ts'
+import type { Znode } from '../../../../lib/model/tree/znode.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { Bench, bytes, codeOf, create, OTHER, SESSION } from './bench.ts'
 
 /** A bench whose tree holds `/n` with these counters. */
 function withNode(counters: Partial<Znode>): Bench {

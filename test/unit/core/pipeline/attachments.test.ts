@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 const right = new Uint8Array(16).fill(1)
 const wrong = new Uint8Array(16)

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { auditedRead, auditedWrite, type Ending } from '../../../../lib/core/pipeline/audit-rules.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { MultiRequest, ReadStep } from '../../../../lib/model/messages/request.js'
-import { errorResponse } from '../../../../lib/model/messages/response.js'
-import type { ErrorTxn } from '../../../../lib/model/messages/txn.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { auditedRead, auditedWrite, type Ending } from '../../../../lib/core/pipeline/audit-rules.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { MultiRequest, ReadStep } from '../../../../lib/model/messages/request.ts'
+import { errorResponse } from '../../../../lib/model/messages/response.ts'
+import type { ErrorTxn } from '../../../../lib/model/messages/txn.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 const who = { session: '0100000000000001' as SessionId, identities: [{ scheme: 'digest', id: 'alice:h' }] }
 const at = zxid(1, 7)

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { stallMsMin } from '../../../../lib/core/pipeline/confirmation.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Revalidated } from '../../../../lib/model/messages/messages.js'
-import { type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import { stallMsMin } from '../../../../lib/core/pipeline/confirmation.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Revalidated } from '../../../../lib/model/messages/messages.ts'
+import { type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 const read = { kind: 'exists', path: '/a', watch: false } as const
 

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { refusedEagerly } from '../../../../lib/core/pipeline/eager-acl-check.js'
-import type { Request } from '../../../../lib/model/messages/request.js'
-import type { Txn } from '../../../../lib/model/messages/txn.js'
-import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { access } from '../../../support/access.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import { refusedEagerly } from '../../../../lib/core/pipeline/eager-acl-check.ts'
+import type { Request } from '../../../../lib/model/messages/request.ts'
+import type { Txn } from '../../../../lib/model/messages/txn.ts'
+import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { access } from '../../../support/access.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 const READ: Acl = [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }]
 const nobody = [{ scheme: 'ip', id: '127.0.0.1' }]

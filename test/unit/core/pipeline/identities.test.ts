@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import { OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 const alice = { scheme: 'digest', id: 'alice:h' }
 const bob = { scheme: 'digest', id: 'bob:h' }

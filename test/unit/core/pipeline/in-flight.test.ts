@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Request } from '../../../../lib/model/messages/request.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Request } from '../../../../lib/model/messages/request.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 describe('requests in flight to the leader', () => {
   let world: PipelineWorld

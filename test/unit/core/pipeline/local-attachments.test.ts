@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Request } from '../../../../lib/model/messages/request.js'
-import { EPHEMERAL, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Request } from '../../../../lib/model/messages/request.ts'
+import { EPHEMERAL, PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 const getRoot: Request = { kind: 'getChildren', path: '/', watch: false }
 const ephemeral: Request = { ...create('/e').request, mode: EPHEMERAL } as Request

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { create, PipelineWorld } from './pipeline-world.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { create, PipelineWorld } from './pipeline-world.ts'
 
 describe('request pipeline, when the leader is lost', () => {
   let world: PipelineWorld

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { configText } from '../../../../lib/model/members/server-lines.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { configText } from '../../../../lib/model/members/server-lines.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 const member = (id: number, address: string, role: Member['role'] = 'participant'): Member => {
   return { id: id as PeerId, address, role }

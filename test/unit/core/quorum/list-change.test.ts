@@ -5,10 +5,10 @@ import {
   jointQuorum,
   tooManyAdded,
   waitsForFormer,
-} from '../../../../lib/core/quorum/list-change.js'
-import { majority } from '../../../../lib/core/quorum/quorum.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { VoterSet } from '../../../../lib/model/members/ensemble-config.js'
+} from '../../../../lib/core/quorum/list-change.ts'
+import { majority } from '../../../../lib/core/quorum/quorum.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { VoterSet } from '../../../../lib/model/members/ensemble-config.ts'
 
 const ids = (...of: number[]) => of as PeerId[]
 const voterSet = (...of: number[]): VoterSet => ids(...of).map(id => ({ id, weight: 1 }))

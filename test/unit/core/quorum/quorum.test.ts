@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { committedBy, majority } from '../../../../lib/core/quorum/quorum.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { compareZxid, type Zxid, zxid } from '../../../../lib/model/zxid.js'
+import { committedBy, majority } from '../../../../lib/core/quorum/quorum.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { compareZxid, type Zxid, zxid } from '../../../../lib/model/zxid.ts'
 
 const peers = (...ids: number[]) => ids as PeerId[]
 const peerList = fc.array(fc.integer({ min: 1, max: 9 }) as fc.Arbitrary<PeerId>, { maxLength: 12 })

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { committedBy, quorumOf, type WeightedVoter, weighted } from '../../../../lib/core/quorum/quorum.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { committedBy, quorumOf, type WeightedVoter, weighted } from '../../../../lib/core/quorum/quorum.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 const peers = (...ids: number[]) => ids as PeerId[]
 const voter = (id: number, group: number, weight = 1): WeightedVoter => ({ id: id as PeerId, group, weight })

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { ExpiryQueue } from '../../../../lib/core/session/expiry-queue.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
+import { ExpiryQueue } from '../../../../lib/core/session/expiry-queue.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
 
 const id = (n: number) => n.toString(16).padStart(16, '0') as SessionId
 const TICK = 2000

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { SessionIds } from '../../../../lib/core/session/session-ids.js'
-import { isSessionId, MAX_PEER_ID, type PeerId } from '../../../../lib/model/ids.js'
+import { SessionIds } from '../../../../lib/core/session/session-ids.ts'
+import { isSessionId, MAX_PEER_ID, type PeerId } from '../../../../lib/model/ids.ts'
 
 const fixed = (value: number) => ({ uint32: () => value, bytes: (length: number) => new Uint8Array(length) })
 const free = () => false

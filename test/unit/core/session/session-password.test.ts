@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { authorOf, lockIdIn, processOf, sessionPassword } from '../../../../lib/core/session/session-password.js'
+import { authorOf, lockIdIn, processOf, sessionPassword } from '../../../../lib/core/session/session-password.ts'
 
 const secret = new Uint8Array(16).fill(0xff)
 const lockId = Uint8Array.of(1, 2, 3, 0xff, 5, 6, 7, 8)

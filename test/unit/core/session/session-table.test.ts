@@ -1,10 +1,10 @@
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { SessionTable, sessionChecksum } from '../../../../lib/core/session/session-table.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { addToDigest, EMPTY_DIGEST, formatDigest } from '../../../../lib/model/tree/digest.js'
-import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'
+import { SessionTable, sessionChecksum } from '../../../../lib/core/session/session-table.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { addToDigest, EMPTY_DIGEST, formatDigest } from '../../../../lib/model/tree/digest.ts'
+import type { SessionRecord } from '../../../../lib/model/tree/session-record.ts'
 
 const id = (n: number) => n.toString(16).padStart(16, '0') as SessionId
 const record = (n: number, timeoutMs = 4000, password = 7): SessionRecord => ({

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { LocalLeases } from '../../../../lib/core/session/local-leases.js'
-import { Touches } from '../../../../lib/core/session/touches.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
+import { LocalLeases } from '../../../../lib/core/session/local-leases.ts'
+import { Touches } from '../../../../lib/core/session/touches.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
 
 const id = (n: number) => n.toString(16).padStart(16, '0') as SessionId
 

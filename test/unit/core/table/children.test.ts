@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Children } from '../../../../lib/core/table/children.js'
+import { Children } from '../../../../lib/core/table/children.ts'
 
 describe('the children of the znode table', () => {
   const paths = ['/a/1', '/a/2', '/b/3', '/b/4', '/bb/5', '/bb/6', '/bb/6/7', '/x', '/y', '/a/8']

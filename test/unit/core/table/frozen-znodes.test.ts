@@ -2,9 +2,9 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { ZnodeTable } from '../../../../lib/core/table/znode-table.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { ZnodeTable } from '../../../../lib/core/table/znode-table.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')

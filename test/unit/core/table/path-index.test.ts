@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { NO_ROW } from '../../../../lib/core/table/column.js'
-import { PathIndex } from '../../../../lib/core/table/path-index.js'
-import { pathState } from '../../../../lib/model/crc32.js'
+import { NO_ROW } from '../../../../lib/core/table/column.ts'
+import { PathIndex } from '../../../../lib/core/table/path-index.ts'
+import { pathState } from '../../../../lib/model/crc32.ts'
 
 /** Two words with the same CRC-32. So have all texts of equally many of them. */
 const TWINS = ['plumless', 'buckeroo']

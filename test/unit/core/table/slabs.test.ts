@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Slabs } from '../../../../lib/core/table/slabs.js'
+import { Slabs } from '../../../../lib/core/table/slabs.ts'
 
 describe('slabs', () => {
   const SIZE = 200

@@ -1,14 +1,14 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { Children } from '../../../../lib/core/table/children.js'
-import { NO_ROW } from '../../../../lib/core/table/column.js'
-import { ZnodeTable } from '../../../../lib/core/table/znode-table.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { nameOf, parentOf } from '../../../../lib/model/tree/path.js'
-import type { StoredZnode } from '../../../../lib/model/tree/znode.js'
-import { keepData } from '../../../../lib/model/tree/znode-data.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { Children } from '../../../../lib/core/table/children.ts'
+import { NO_ROW } from '../../../../lib/core/table/column.ts'
+import { ZnodeTable } from '../../../../lib/core/table/znode-table.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { nameOf, parentOf } from '../../../../lib/model/tree/path.ts'
+import type { StoredZnode } from '../../../../lib/model/tree/znode.ts'
+import { keepData } from '../../../../lib/model/tree/znode-data.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 /** No two fields are equal, and each uses its highest bit. */
 function znode(n: number): StoredZnode {

@@ -6,8 +6,8 @@ import {
   OPEN_ACL_UNSAFE,
   Permission,
   TRUSTED,
-} from '../../../../lib/model/tree/acl.js'
-import { access } from '../../../support/access.js'
+} from '../../../../lib/model/tree/acl.ts'
+import { access } from '../../../support/access.ts'
 
 const entry = (scheme: string, id: string, perms: number = Permission.ALL) => ({ perms, scheme, id })
 const ALICE: Identities = [

@@ -1,11 +1,11 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { LifetimeAges } from '../../../../lib/core/tree/lifetime-ages.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { CONTAINER_SENTINEL, type Owner } from '../../../../lib/model/tree/znode.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import { LifetimeAges } from '../../../../lib/core/tree/lifetime-ages.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { CONTAINER_SENTINEL, type Owner } from '../../../../lib/model/tree/znode.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void

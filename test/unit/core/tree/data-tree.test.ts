@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { Replica } from '../../../../lib/core/replica.js'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { InvariantViolation } from '../../../../lib/model/invariant.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { Replica } from '../../../../lib/core/replica.ts'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { InvariantViolation } from '../../../../lib/model/invariant.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 const OWNER = '0100000000000001' as SessionId
 const made = { data: new Uint8Array([1, 2]), acl: OPEN_ACL_UNSAFE, owner: undefined }

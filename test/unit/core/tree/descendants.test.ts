@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { countBelow, countLarge } from '../../../../lib/core/operations/reads/count-descendants.js'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { countBelow, countLarge } from '../../../../lib/core/operations/reads/count-descendants.ts'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 describe('counting descendants', () => {
   it('is the same by walking and by summing, and ignores siblings with the same prefix', () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { TreeOverlay } from '../../../../lib/core/tree/tree-overlay.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import { TreeOverlay } from '../../../../lib/core/tree/tree-overlay.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 const ONE = '0100000000000001' as SessionId
 const TWO = '0100000000000002' as SessionId

@@ -2,10 +2,10 @@
  * A slow and simple implementation of the rules of watches, to compare the registry with.
  * It keeps one flat list of registrations and scans it for each change.
  */
-import type { ClientId } from '../../../../lib/model/ids.js'
-import type { RemoveWatchType, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import type { TreeChange, WatchEvent, WatchEventType } from '../../../../lib/model/messages/watch-event.js'
-import { compareZxid, type Zxid } from '../../../../lib/model/zxid.js'
+import type { ClientId } from '../../../../lib/model/ids.ts'
+import type { RemoveWatchType, SetWatchesRequest } from '../../../../lib/model/messages/request.ts'
+import type { TreeChange, WatchEvent, WatchEventType } from '../../../../lib/model/messages/watch-event.ts'
+import { compareZxid, type Zxid } from '../../../../lib/model/zxid.ts'
 
 export type Kind = 'data' | 'children' | 'persistent' | 'persistentRecursive'
 interface Registration {

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.js'
-import type { ClientId } from '../../../../lib/model/ids.js'
-import { InvariantViolation } from '../../../../lib/model/invariant.js'
-import type { SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { type Kind, ReferenceWatches, type Told } from './reference-watches.js'
+import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.ts'
+import type { ClientId } from '../../../../lib/model/ids.ts'
+import { InvariantViolation } from '../../../../lib/model/invariant.ts'
+import type { SetWatchesRequest } from '../../../../lib/model/messages/request.ts'
+import type { TreeChange } from '../../../../lib/model/messages/watch-event.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { type Kind, ReferenceWatches, type Told } from './reference-watches.ts'
 
 const A = 1 as ClientId
 const B = 2 as ClientId

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { type Quorum, weighted } from '../../../../lib/core/quorum/quorum.js'
-import type { Leader } from '../../../../lib/core/zab/leader.js'
-import { StateChecksums } from '../../../../lib/core/zab/state-checksums.js'
-import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.js'
+import { type Quorum, weighted } from '../../../../lib/core/quorum/quorum.ts'
+import type { Leader } from '../../../../lib/core/zab/leader.ts'
+import { StateChecksums } from '../../../../lib/core/zab/state-checksums.ts'
+import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.ts'
 
 const right = DIGEST
 const wrong: StateDigest = { high: 2, low: 2, system: { high: 3, low: 3 } }

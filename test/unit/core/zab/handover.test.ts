@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { majority } from '../../../../lib/core/quorum/quorum.js'
-import { Handover, HandoverPause } from '../../../../lib/core/zab/handover.js'
-import type { Leadership } from '../../../../lib/core/zab/leadership.js'
-import { LearnerProgress } from '../../../../lib/core/zab/learner-progress.js'
-import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { link, peer, proposal, ZabWorld } from './zab-world.js'
+import { majority } from '../../../../lib/core/quorum/quorum.ts'
+import { Handover, HandoverPause } from '../../../../lib/core/zab/handover.ts'
+import type { Leadership } from '../../../../lib/core/zab/leadership.ts'
+import { LearnerProgress } from '../../../../lib/core/zab/learner-progress.ts'
+import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { link, peer, proposal, ZabWorld } from './zab-world.ts'
 
 const TICK = 2000
 

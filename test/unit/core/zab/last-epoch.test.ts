@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { MAX_EPOCH } from '../../../../lib/model/zxid.js'
-import { Bench } from '../core-bench.js'
+import { MAX_EPOCH } from '../../../../lib/model/zxid.ts'
+import { Bench } from '../core-bench.ts'
 
 describe('the last epoch', () => {
   const last = { accepted: MAX_EPOCH, current: 0 }

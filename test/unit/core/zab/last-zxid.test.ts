@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
-import type { Leadership } from '../../../../lib/core/zab/leadership.js'
-import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
-import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.ts'
+import type { Leadership } from '../../../../lib/core/zab/leadership.ts'
+import { ZabLog } from '../../../../lib/core/zab/zab-log.ts'
+import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 describe('the last zxids of an epoch', () => {
   const nextBehind = (counter: number, epoch = 5) => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Bench } from '../core-bench.js'
+import { Bench } from '../core-bench.ts'
 
 /** The epochs of peers that have started before, so that a majority of them is enough (Z29). */
 const BEFORE = { accepted: 1, current: 1 }

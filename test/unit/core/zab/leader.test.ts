@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import type { Leader } from '../../../../lib/core/zab/leader.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
-import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { link, logOf, op, peer, proposal, VOTERS, ZabWorld } from './zab-world.js'
+import type { Leader } from '../../../../lib/core/zab/leader.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.ts'
+import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { link, logOf, op, peer, proposal, VOTERS, ZabWorld } from './zab-world.ts'
 
 const session = '0000000000000001' as SessionId
 const info = (acceptedEpoch: number): Extract<PeerMessage, { kind: 'learnerInfo' }> => ({

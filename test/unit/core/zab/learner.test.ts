@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { Learner } from '../../../../lib/core/zab/learner.js'
-import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { logOf, op, proposal, VOTERS, ZabWorld } from './zab-world.js'
+import type { Learner } from '../../../../lib/core/zab/learner.ts'
+import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { logOf, op, proposal, VOTERS, ZabWorld } from './zab-world.ts'
 
 const one = proposal(zxid(1, 1), ZERO)
 const two = proposal(zxid(1, 2), zxid(1, 1))

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Bench } from '../core-bench.js'
+import { Bench } from '../core-bench.ts'
 
 /** Three voters, of which 3 leads. Closed links come back. */
 class Ensemble extends Bench {

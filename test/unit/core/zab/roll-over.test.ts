@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { Heartbeat, PING_NUMBER_MAX } from '../../../../lib/core/zab/heartbeat.js'
-import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
-import { replaceGetter } from '../../../simulation/mutants/mutant.js'
-import { Bench } from '../core-bench.js'
-import { create } from '../pipeline/pipeline-world.js'
+import { Heartbeat, PING_NUMBER_MAX } from '../../../../lib/core/zab/heartbeat.ts'
+import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.ts'
+import { replaceGetter } from '../../../simulation/mutants/mutant.ts'
+import { Bench } from '../core-bench.ts'
+import { create } from '../pipeline/pipeline-world.ts'
 
 /** An epoch ends after 20 txns here instead of 2³². The behaviour at its end is the same. */
 const COUNTERS = 20

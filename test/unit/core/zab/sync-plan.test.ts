@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { entriesUpTo, planSync } from '../../../../lib/core/zab/sync-plan.js'
-import type { HistorySummary } from '../../../../lib/model/messages/log-summary.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { entriesUpTo, planSync } from '../../../../lib/core/zab/sync-plan.ts'
+import type { HistorySummary } from '../../../../lib/model/messages/log-summary.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 describe('sync plan', () => {
   /** The leader has epoch 1 from counter 5 on, and the whole of epochs 2 and 4. The older log was purged. */

@@ -3,14 +3,14 @@
  * The test assigns the roles, so the result does not depend on the election.
  */
 import { expect } from 'chai'
-import { Leader } from '../../../../lib/core/zab/leader.js'
-import type { Learner } from '../../../../lib/core/zab/learner.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { sameZxid, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { askNobody, forgetNothing } from '../../../simulation/mutants/empty-disks.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
-import { link, logOf, peer, ZabWorld } from './zab-world.js'
+import { Leader } from '../../../../lib/core/zab/leader.ts'
+import type { Learner } from '../../../../lib/core/zab/learner.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { sameZxid, type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { askNobody, forgetNothing } from '../../../simulation/mutants/empty-disks.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
+import { link, logOf, peer, ZabWorld } from './zab-world.ts'
 
 interface Voter {
   readonly zab: ZabWorld

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
-import type { OperationNumber } from '../../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { logOf, proposal } from './zab-world.js'
+import { ZabLog } from '../../../../lib/core/zab/zab-log.ts'
+import type { OperationNumber } from '../../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { logOf, proposal } from './zab-world.ts'
 
 function logWith(count: number): ZabLog {
   return new ZabLog({ base: ZERO, ranges: [{ epoch: 1, first: 1, last: count }] }, ZERO, logOf(1, count))

@@ -1,11 +1,11 @@
 /** The choice of the initial voters (J1). */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters } from '../../../../lib/fleet/join/initial-voters.js'
-import { JoinState } from '../../../../lib/fleet/join/join-state.js'
-import type { SendRequest } from '../../../../lib/host/contracts/join-messages.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { joiningPeer } from './joining-peers.js'
+import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters } from '../../../../lib/fleet/join/initial-voters.ts'
+import { JoinState } from '../../../../lib/fleet/join/join-state.ts'
+import type { SendRequest } from '../../../../lib/host/contracts/join-messages.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { joiningPeer } from './joining-peers.ts'
 
 const { signal } = new AbortController()
 const empty = { ensemble: 'test', incarnation: '', acceptor: {} }

@@ -1,10 +1,10 @@
 /** The entry of a joining peer (J2). */
 import { expect } from 'chai'
-import { entryFor, isCurrent } from '../../../../lib/fleet/join/entries.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { joiningPeer } from './joining-peers.js'
+import { entryFor, isCurrent } from '../../../../lib/fleet/join/entries.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { joiningPeer } from './joining-peers.ts'
 
 const member = (id: number): Member => ({ ...joiningPeer(id).self, id: id as PeerId, role: 'participant' })
 const list = (ids: readonly number[], last = 1) => ({ version: ZERO, members: ids.map(member), lastId: last as PeerId })

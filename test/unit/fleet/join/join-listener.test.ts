@@ -1,11 +1,11 @@
 /** Connections to a peer that has no id yet: bad ones get a refusal or are closed, and reach no handler. */
 import { expect } from 'chai'
-import { JoinListener } from '../../../../lib/fleet/join/exchange.js'
-import { encodeJoinMessage } from '../../../../lib/fleet/join/message-codec.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import { Machines } from '../../../simulation/join/machines.js'
-import { joiningPeer } from './joining-peers.js'
+import { JoinListener } from '../../../../lib/fleet/join/exchange.ts'
+import { encodeJoinMessage } from '../../../../lib/fleet/join/message-codec.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
+import { Machines } from '../../../simulation/join/machines.ts'
+import { joiningPeer } from './joining-peers.ts'
 
 const HEAD = Buffer.from('VIVA\x05\x01')
 const query = (zone: string) => encodeJoinMessage({ kind: 'query', ensemble: 'a', from: joiningPeer(2, { zone }).self })

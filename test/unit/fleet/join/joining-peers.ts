@@ -1,7 +1,7 @@
 /** States of joining peers for tests. */
 
-import type { Found } from '../../../../lib/fleet/join/peer-query.js'
-import type { JoiningPeerState, PeerDescription } from '../../../../lib/host/contracts/join-messages.js'
+import type { Found } from '../../../../lib/fleet/join/peer-query.ts'
+import type { JoiningPeerState, PeerDescription } from '../../../../lib/host/contracts/join-messages.ts'
 
 export function joiningPeer(number: number, own: Partial<PeerDescription> = {}): Found<JoiningPeerState> {
   const at = `memory://${number}`

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { waitLog } from '../../../../lib/fleet/join/wait-log.js'
-import { waitingCause } from '../../../../lib/fleet/store/fleet-store.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { Clock } from '../../../../lib/platform/clock.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
+import { waitLog } from '../../../../lib/fleet/join/wait-log.ts'
+import { waitingCause } from '../../../../lib/fleet/store/fleet-store.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { Clock } from '../../../../lib/platform/clock.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
 
 describe('the log of a wait for the store', () => {
   for (const [code, level] of [

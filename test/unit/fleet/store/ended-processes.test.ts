@@ -1,9 +1,9 @@
 /** In a whole fleet, the test of file locks usually finds a second store too, and hides this guard. */
 import { expect } from 'chai'
-import { EndedProcesses } from '../../../../lib/fleet/store/ended-processes.js'
-import type { StoreContext } from '../../../../lib/fleet/store/store-task.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
-import { signal } from '../../store/stores.js'
+import { EndedProcesses } from '../../../../lib/fleet/store/ended-processes.ts'
+import type { StoreContext } from '../../../../lib/fleet/store/store-task.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
+import { signal } from '../../store/stores.ts'
 
 class OneRound extends EndedProcesses {
   readonly round = () => this.run(signal)

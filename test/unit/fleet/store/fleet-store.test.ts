@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { causeOfFailure } from '../../../../lib/fleet/store/fleet-store.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
+import { causeOfFailure } from '../../../../lib/fleet/store/fleet-store.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
 
 describe('the next step after a failed call to the store', () => {
   for (const [error, step] of [

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { lossesOf, withKept, withLosses } from '../../../../lib/fleet/store/losses.js'
-import { decodeRecord, encodeRecord, type RecordContent } from '../../../../lib/fleet/store/record.js'
-import { successorOf } from '../../../../lib/model/members/lineage.js'
-import { LOSSES_MAX, mayBeLost } from '../../../../lib/model/messages/durability.js'
-import { formatZxid, ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { lossesOf, withKept, withLosses } from '../../../../lib/fleet/store/losses.ts'
+import { decodeRecord, encodeRecord, type RecordContent } from '../../../../lib/fleet/store/record.ts'
+import { successorOf } from '../../../../lib/model/members/lineage.ts'
+import { LOSSES_MAX, mayBeLost } from '../../../../lib/model/messages/durability.ts'
+import { formatZxid, ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 /** Never change it: later releases must read these bytes. */
 const GOLDEN =

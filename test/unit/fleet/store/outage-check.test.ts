@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { OutageCheck } from '../../../../lib/fleet/store/outages/outage-check.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { OutageCheck } from '../../../../lib/fleet/store/outages/outage-check.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 const members = [1, 2].map(id => ({ id, address: `${id}`, role: 'participant', process: `0:${id}` }))
 const list = { version: zxid(5, 1), members, founding: 'a' }

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { guardedChannel } from '../../../../lib/fleet/store/sessions/guarded-channel.js'
-import { type OutsideClient, OutsideSessions } from '../../../../lib/fleet/store/sessions/outside-sessions.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import { NEVER_ABORTS } from '../../../../lib/platform/waits.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { guardedChannel } from '../../../../lib/fleet/store/sessions/guarded-channel.ts'
+import { type OutsideClient, OutsideSessions } from '../../../../lib/fleet/store/sessions/outside-sessions.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import { NEVER_ABORTS } from '../../../../lib/platform/waits.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 const PASSWORD = Buffer.alloc(16, 1)
 

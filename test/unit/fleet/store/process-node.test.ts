@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { nodeOf } from '../../../../lib/fleet/store/processes/process-node.js'
-import { processName } from '../../../../lib/fleet/store/record.js'
-import type { ApiServer } from '../../../../lib/store/kubernetes/api-server.js'
-import { PodProcesses } from '../../../../lib/store/kubernetes/pod-processes.js'
-import { SkippingClock } from '../../../support/stores/skipping-clock.js'
+import { nodeOf } from '../../../../lib/fleet/store/processes/process-node.ts'
+import { processName } from '../../../../lib/fleet/store/record.ts'
+import type { ApiServer } from '../../../../lib/store/kubernetes/api-server.ts'
+import { PodProcesses } from '../../../../lib/store/kubernetes/pod-processes.ts'
+import { SkippingClock } from '../../../support/stores/skipping-clock.ts'
 
 const { signal } = new AbortController()
 

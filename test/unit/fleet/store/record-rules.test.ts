@@ -8,16 +8,16 @@ import {
   type ReviewFacts,
   reviewPromotion,
   reviewRecord,
-} from '../../../../lib/fleet/store/leader-rules.js'
-import { type FleetRecord, lostBy } from '../../../../lib/fleet/store/record.js'
+} from '../../../../lib/fleet/store/leader-rules.ts'
+import { type FleetRecord, lostBy } from '../../../../lib/fleet/store/record.ts'
 import {
   type Registration,
   type RegistrationFacts,
   reviewRegistration,
-} from '../../../../lib/fleet/store/registration.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+} from '../../../../lib/fleet/store/registration.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 /** Each letter is a member, and a capital one votes. */
 function list(letters: string, counter = 1, founding = 'second<first') {

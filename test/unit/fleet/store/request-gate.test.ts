@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { RequestGate } from '../../../../lib/fleet/store/sessions/request-gate.js'
-import type { ClientRequest } from '../../../../lib/model/messages/request.js'
-import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { RequestGate } from '../../../../lib/fleet/store/sessions/request-gate.ts'
+import type { ClientRequest } from '../../../../lib/model/messages/request.ts'
+import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 const CREATE: ClientRequest = { kind: 'create', path: '/a', data: null, acl: [], mode: EPHEMERAL }
 const DELETE: ClientRequest = { kind: 'delete', path: '/b', version: -1 }

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { Replica } from '../../../../lib/core/replica.js'
-import type { StoreContext } from '../../../../lib/fleet/store/store-task.js'
-import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.js'
-import { Uploader } from '../../../../lib/fleet/store/uploads/uploader.js'
-import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { signal } from '../../store/stores.js'
+import { Replica } from '../../../../lib/core/replica.ts'
+import type { StoreContext } from '../../../../lib/fleet/store/store-task.ts'
+import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.ts'
+import { Uploader } from '../../../../lib/fleet/store/uploads/uploader.ts'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { signal } from '../../store/stores.ts'
 
 /** An uploader that has read indexes with these zxid counters, in this order. */
 async function afterReading(...counters: number[]): Promise<Uploader> {

@@ -1,21 +1,21 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect } from 'chai'
-import { Replica } from '../../../../lib/core/replica.js'
-import { baseBytes, changesBytes, mergeLayers, pathsIn } from '../../../../lib/fleet/store/uploads/backup-layers.js'
-import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.js'
-import { planRound, type RoundFacts, type RoundPlan } from '../../../../lib/fleet/store/uploads/round-plan.js'
+import { Replica } from '../../../../lib/core/replica.ts'
+import { baseBytes, changesBytes, mergeLayers, pathsIn } from '../../../../lib/fleet/store/uploads/backup-layers.ts'
+import { ChangedPaths } from '../../../../lib/fleet/store/uploads/changed-paths.ts'
+import { planRound, type RoundFacts, type RoundPlan } from '../../../../lib/fleet/store/uploads/round-plan.ts'
 import {
   isBaseDue,
   planUpload,
   type UploadFacts,
   type UploadPlan,
-} from '../../../../lib/fleet/store/uploads/upload-plan.js'
-import { readBackup } from '../../../../lib/host/backup/read-backup.js'
-import { type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { chunksOf } from '../../../../lib/storage/snapshot-chunks.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { refused } from '../../../support/refusal.js'
+} from '../../../../lib/fleet/store/uploads/upload-plan.ts'
+import { readBackup } from '../../../../lib/host/backup/read-backup.ts'
+import { type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { chunksOf } from '../../../../lib/storage/snapshot-chunks.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { refused } from '../../../support/refusal.ts'
 
 describe('planRound', () => {
   const usual = { isAwaited: false, pacedMs: 0, pauseMs: 600, backupAgeMs: 100, indexAgeMs: 100, isBehind: true }

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { FleetRecord } from '../../../../lib/fleet/store/record.js'
-import { keepingWaitedTime, WaitedTime } from '../../../../lib/fleet/store/waited-time.js'
-import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
-import { MemoryStore } from '../../../../lib/store/index.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
-import { encrypted, signal } from '../../store/stores.js'
+import type { FleetRecord } from '../../../../lib/fleet/store/record.ts'
+import { keepingWaitedTime, WaitedTime } from '../../../../lib/fleet/store/waited-time.ts'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
+import { MemoryStore } from '../../../../lib/store/index.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
+import { encrypted, signal } from '../../store/stores.ts'
 
 const recordOf = (generation: number) => ({ generation, list: bootstrapIdField('abc') }) as FleetRecord
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { Replica } from '../../../../lib/core/replica.js'
-import type { Access } from '../../../../lib/core/tree/access.js'
-import { CopyCheck } from '../../../../lib/host/consumers/copy-check.js'
-import { FleetConsumers } from '../../../../lib/host/consumers/fleet-consumers.js'
-import { refusalOf } from '../../../../lib/model/messages/consumers.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import type { Replica } from '../../../../lib/core/replica.ts'
+import type { Access } from '../../../../lib/core/tree/access.ts'
+import { CopyCheck } from '../../../../lib/host/consumers/copy-check.ts'
+import { FleetConsumers } from '../../../../lib/host/consumers/fleet-consumers.ts'
+import { refusalOf } from '../../../../lib/model/messages/consumers.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 describe('the consumers of a peer', () => {
   const consumer = { kind: 'mirror', path: '/config', release: '0.5.0', findings: [] } as const

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { HistoryReads, type RemoteHistory } from '../../../../lib/host/clients/history-reads.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { HistoryReads, type RemoteHistory } from '../../../../lib/host/clients/history-reads.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 describe('unfinished answers of the history', () => {
   it('share one limit, and the least recently read one is computed again', async () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { Replica } from '../../../../lib/core/replica.js'
-import { LocalView } from '../../../../lib/host/clients/replica-view.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { Replica } from '../../../../lib/core/replica.ts'
+import { LocalView } from '../../../../lib/host/clients/replica-view.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { bytesOfData } from '../../../../lib/model/tree/znode-data.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)
 

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { Tunnels } from '../../../../lib/host/clients/tunnels.js'
-import type { JoinRequestHandler } from '../../../../lib/host/links/link-handshake.js'
-import type { PeerHost } from '../../../../lib/host/peer-host.js'
-import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
-import { refusalIn } from '../../../../lib/platform/transport/handshake.js'
-import type { Connection } from '../../../../lib/platform/transport/transport.js'
-import { encodeTunnelHello } from '../../../../lib/platform/transport/tunnel.js'
-import { turns } from '../../../support/until.js'
+import { Tunnels } from '../../../../lib/host/clients/tunnels.ts'
+import type { JoinRequestHandler } from '../../../../lib/host/links/link-handshake.ts'
+import type { PeerHost } from '../../../../lib/host/peer-host.ts'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
+import { refusalIn } from '../../../../lib/platform/transport/handshake.ts'
+import type { Connection } from '../../../../lib/platform/transport/transport.ts'
+import { encodeTunnelHello } from '../../../../lib/platform/transport/tunnel.ts'
+import { turns } from '../../../support/until.ts'
 
 describe('a member with clients at its peer port', () => {
   const hello = encodeTunnelHello('own')

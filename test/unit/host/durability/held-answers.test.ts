@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { HeldAnswers, type Item } from '../../../../lib/host/durability/held-answers.js'
-import { STORE_LATE_MS } from '../../../../lib/host/durability/unstored-writes.js'
-import type { ClientId } from '../../../../lib/model/ids.js'
-import { STORED_PATH } from '../../../../lib/model/messages/peer-paths.js'
-import type { ClientRequest } from '../../../../lib/model/messages/request.js'
-import { DONE, errorResponse, type Response, STORE_REFUSAL } from '../../../../lib/model/messages/response.js'
-import { at, Member } from './member.js'
+import { HeldAnswers, type Item } from '../../../../lib/host/durability/held-answers.ts'
+import { STORE_LATE_MS } from '../../../../lib/host/durability/unstored-writes.ts'
+import type { ClientId } from '../../../../lib/model/ids.ts'
+import { STORED_PATH } from '../../../../lib/model/messages/peer-paths.ts'
+import type { ClientRequest } from '../../../../lib/model/messages/request.ts'
+import { DONE, errorResponse, type Response, STORE_REFUSAL } from '../../../../lib/model/messages/response.ts'
+import { at, Member } from './member.ts'
 
 const DELETE = { kind: 'delete', path: '/a', version: -1 } as const
 const CREATE = {

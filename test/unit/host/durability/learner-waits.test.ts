@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import { PROMISE_MS } from '../../../../lib/host/durability/learner-waits.js'
-import { at, hexAt, Member } from './member.js'
+import { PROMISE_MS } from '../../../../lib/host/durability/learner-waits.ts'
+import { at, hexAt, Member } from './member.ts'
 
 const promise = (counter: number) => ({ stored: hexAt(counter), unasked: true as const })
 

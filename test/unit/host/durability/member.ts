@@ -1,13 +1,13 @@
 /** One member's `UnstoredWrites`, with a scripted core, store and link. Member 1 leads, and member 2 follows. */
-import type { LastingStep } from '../../../../lib/core/effect.js'
-import type { PeerStatus } from '../../../../lib/core/peer-status.js'
-import type { StoreStatus } from '../../../../lib/host/contracts/store-status.js'
-import { UnstoredWrites } from '../../../../lib/host/durability/unstored-writes.js'
-import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { formatZxid, ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { decodeReportFrame, type ReportFrame } from '../../../../lib/platform/transport/report-frame.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import type { LastingStep } from '../../../../lib/core/effect.ts'
+import type { PeerStatus } from '../../../../lib/core/peer-status.ts'
+import type { StoreStatus } from '../../../../lib/host/contracts/store-status.ts'
+import { UnstoredWrites } from '../../../../lib/host/durability/unstored-writes.ts'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { formatZxid, ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { decodeReportFrame, type ReportFrame } from '../../../../lib/platform/transport/report-frame.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 export const BACKUP_MS = 5000
 export const at = (counter: number): Zxid => zxid(1, counter)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { STORE_LATE_MS } from '../../../../lib/host/durability/unstored-writes.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import { at, BACKUP_MS, hexAt, Member } from './member.js'
+import { STORE_LATE_MS } from '../../../../lib/host/durability/unstored-writes.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import { at, BACKUP_MS, hexAt, Member } from './member.ts'
 
 describe('the writes that the store may lack', () => {
   it('are known by their paths until the store has them', () => {

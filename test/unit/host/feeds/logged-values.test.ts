@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { LoggedValues, type Wanted } from '../../../../lib/host/feeds/logged-values.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { proposals } from '../../../../lib/testing/compliance/storage-values.js'
+import { LoggedValues, type Wanted } from '../../../../lib/host/feeds/logged-values.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.ts'
+import { proposals } from '../../../../lib/testing/compliance/storage-values.ts'
 
 const dataOf = (n: number) => Buffer.from(String(n))
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import type { Replica } from '../../../../lib/core/replica.js'
-import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.js'
-import { statesIn } from '../../../../lib/model/codec/history-piece.js'
-import { StateColumns } from '../../../../lib/model/codec/state-columns.js'
-import { sessionIdFromWords } from '../../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.js'
-import { historyLimits } from '../../../../lib/storage/znode-history.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
+import type { Replica } from '../../../../lib/core/replica.ts'
+import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.ts'
+import { statesIn } from '../../../../lib/model/codec/history-piece.ts'
+import { StateColumns } from '../../../../lib/model/codec/state-columns.ts'
+import { sessionIdFromWords } from '../../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.ts'
+import { historyLimits } from '../../../../lib/storage/znode-history.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 
 const session = sessionIdFromWords(1, 2)
 const counters = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at)

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { readWork } from '../../../../lib/host/inspection/work-index.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { DataTree } from '../../../../lib/core/tree/data-tree.ts'
+import { readWork } from '../../../../lib/host/inspection/work-index.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 describe('the index of queues and schedules (O9)', () => {
   let tree: DataTree

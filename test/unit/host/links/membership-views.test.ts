@@ -1,17 +1,17 @@
 import { expect } from 'chai'
-import { KnownMembers } from '../../../../lib/host/links/known-members.js'
-import { MembershipViews } from '../../../../lib/host/links/membership-views.js'
-import { correctedEntries } from '../../../../lib/host/members/address-corrections.js'
-import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
+import { KnownMembers } from '../../../../lib/host/links/known-members.ts'
+import { MembershipViews } from '../../../../lib/host/links/membership-views.ts'
+import { correctedEntries } from '../../../../lib/host/members/address-corrections.ts'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
 import {
   decodeMembershipView,
   encodeMembershipView,
   type MembershipView,
-} from '../../../../lib/platform/transport/membership-view.js'
-import { tcp } from '../../../../transports/tcp/index.js'
+} from '../../../../lib/platform/transport/membership-view.ts'
+import { tcp } from '../../../../transports/tcp/index.ts'
 
 const members = { 1: 'tcp://one.test:1', 2: 'tcp://two.test:1', 3: 'tcp://three.test:1' }
 const [TWO, FOUR] = [2, 4] as [PeerId, PeerId]

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { recoveredList } from '../../../../lib/fleet/join/recovery/recovered-list.js'
-import { OldCopyCheck, provesOldCopy } from '../../../../lib/host/links/old-copy.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { recoveredList } from '../../../../lib/fleet/join/recovery/recovered-list.ts'
+import { OldCopyCheck, provesOldCopy } from '../../../../lib/host/links/old-copy.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 const voter = (id: number) => ({ id, address: `memory://${id}`, role: 'participant', weight: 1 }) as Member
 const [self, other] = [voter(1), voter(2)]

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Redial } from '../../../../lib/host/links/dialer.js'
+import { Redial } from '../../../../lib/host/links/dialer.ts'
 
 describe('redial', () => {
   /** The jitter takes half of each pause. */

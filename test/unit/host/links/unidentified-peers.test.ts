@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { UnidentifiedPeers } from '../../../../lib/host/links/link-maker.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { UnidentifiedPeers } from '../../../../lib/host/links/link-maker.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 describe('refused strangers', () => {
   const clock = new VirtualClock()

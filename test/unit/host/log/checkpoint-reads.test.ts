@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { Replica } from '../../../../lib/core/replica.js'
-import { CheckpointReads, DamagedCheckpoint } from '../../../../lib/host/log/checkpoint-reads.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
-import type { SnapshotReader } from '../../../../lib/storage/storage.js'
-import { Heard, rejectionOf } from '../../../support/refusal.js'
+import { Replica } from '../../../../lib/core/replica.ts'
+import { CheckpointReads, DamagedCheckpoint } from '../../../../lib/host/log/checkpoint-reads.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
+import type { SnapshotReader } from '../../../../lib/storage/storage.ts'
+import { Heard, rejectionOf } from '../../../support/refusal.ts'
 
 async function readAll({ chunks }: SnapshotReader): Promise<void> {
   for await (const _ of chunks);

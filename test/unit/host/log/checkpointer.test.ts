@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import type { Input } from '../../../../lib/core/input.js'
-import { Checkpointer } from '../../../../lib/host/log/checkpointer.js'
-import type { OperationNumber } from '../../../../lib/model/ids.js'
-import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { settled, VirtualClock } from '../../../support/virtual-clock.js'
+import type { Input } from '../../../../lib/core/input.ts'
+import { Checkpointer } from '../../../../lib/host/log/checkpointer.ts'
+import type { OperationNumber } from '../../../../lib/model/ids.ts'
+import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { settled, VirtualClock } from '../../../support/virtual-clock.ts'
 
 const effect = (op: number) =>
   ({ kind: 'checkpoint', op: op as OperationNumber, changes: { zxid: zxid(1, op) } as ReplicaChanges }) as const

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { Input } from '../../../../lib/core/input.js'
-import { DiskSpace } from '../../../../lib/host/log/disk-space.js'
-import { DISK_POLL_MS } from '../../../../lib/model/timing.js'
-import { settled, VirtualClock } from '../../../support/virtual-clock.js'
+import type { Input } from '../../../../lib/core/input.ts'
+import { DiskSpace } from '../../../../lib/host/log/disk-space.ts'
+import { DISK_POLL_MS } from '../../../../lib/model/timing.ts'
+import { settled, VirtualClock } from '../../../support/virtual-clock.ts'
 
 describe('disk space', () => {
   let clock: VirtualClock

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { LogBudget } from '../../../../lib/host/log/log-budget.js'
-import { type PeerOptions, resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { LogBudget } from '../../../../lib/host/log/log-budget.ts'
+import { type PeerOptions, resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 const MIB = 1024 * 1024
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import type { Input } from '../../../../lib/core/input.js'
-import { type LogOperation, LogWriter } from '../../../../lib/host/log/log-writer.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { LinkId, OperationNumber, SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { settled } from '../../../support/virtual-clock.js'
+import type { Input } from '../../../../lib/core/input.ts'
+import { type LogOperation, LogWriter } from '../../../../lib/host/log/log-writer.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { LinkId, OperationNumber, SessionId } from '../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { settled } from '../../../support/virtual-clock.ts'
 
 const proposal = (counter: number): Proposal => ({
   zxid: zxid(1, counter),

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { decide } from '../../../../lib/host/members/decide.js'
-import { observer, type Sketch, situationOf, standby, voter } from './situations.js'
+import { decide } from '../../../../lib/host/members/decide.ts'
+import { observer, type Sketch, situationOf, standby, voter } from './situations.ts'
 
 const up = (count: number) => Array.from({ length: count }, () => voter())
 const leaver = voter('up', { leaving: true })

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { machinesOf } from '../../../../lib/host/members/machines.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
+import { machinesOf } from '../../../../lib/host/members/machines.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
 
 /** For each member, the index of the first one on its machine. @param members an address, and perhaps a node */
 function groups(...members: string[]): number[] {

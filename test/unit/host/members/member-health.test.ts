@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { MemberHealthTracker } from '../../../../lib/host/members/member-health.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
+import { MemberHealthTracker } from '../../../../lib/host/members/member-health.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
 
 describe("a leader's sightings of a member", () => {
   const id = 2 as PeerId

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decide } from '../../../../lib/host/members/decide.js'
-import { isThirdWanted, TwoNodes } from '../../../../lib/host/members/two-nodes.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { after, type Sketch, situationOf, standby, voter, votersIn } from './situations.js'
+import { decide } from '../../../../lib/host/members/decide.ts'
+import { isThirdWanted, TwoNodes } from '../../../../lib/host/members/two-nodes.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { after, type Sketch, situationOf, standby, voter, votersIn } from './situations.ts'
 
 /** A letter is a member on that node, and a capital one votes. `?` is a standby on an unknown node. */
 function sketches(nodes: string, more: Record<number, Partial<Sketch>> = {}): Sketch[] {

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { quorumOf } from '../../../../lib/core/quorum/quorum.js'
-import { decide, type Step } from '../../../../lib/host/members/decide.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { after, observer, type State, situationOf, standby, states, voter, votersIn } from './situations.js'
+import { quorumOf } from '../../../../lib/core/quorum/quorum.ts'
+import { decide, type Step } from '../../../../lib/host/members/decide.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { after, observer, type State, situationOf, standby, states, voter, votersIn } from './situations.ts'
 
 const ANY: State[] = ['up', 'up', 'up', 'up', 'up', ...(Object.keys(states) as State[])]
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { CRASH_LOOP_MS, CrashLoops } from '../../../../lib/host/members/crash-loops.js'
-import { decide } from '../../../../lib/host/members/decide.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { after, type Sketch, situationOf, standby, states, voter } from './situations.js'
+import { CRASH_LOOP_MS, CrashLoops } from '../../../../lib/host/members/crash-loops.ts'
+import { decide } from '../../../../lib/host/members/decide.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { after, type Sketch, situationOf, standby, states, voter } from './situations.ts'
 
 const votes = (service?: string, more: Partial<Member> = {}) => voter('up', { service, ...more })
 const waits = (service?: string, more: Partial<Member> = {}) => standby('up', { service, ...more })

@@ -1,9 +1,9 @@
 /** Situations for the tests of autopilot's decision, and what a step makes of them. */
-import type { Step } from '../../../../lib/host/members/decide.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import type { Step } from '../../../../lib/host/members/decide.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 export const states = {
   up: { caughtUp: true, forMs: 2000, awayMs: undefined },

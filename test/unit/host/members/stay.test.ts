@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decide, votersAfterStop } from '../../../../lib/host/members/decide.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Member } from '../../../../lib/model/members/ensemble-config.js'
-import { decodeNotice, encodeNotice, type Intent } from '../../../../lib/platform/transport/autopilot-notice.js'
-import { after, type Sketch, type State, situationOf, standby, voter, votersIn } from './situations.js'
+import { decide, votersAfterStop } from '../../../../lib/host/members/decide.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { decodeNotice, encodeNotice, type Intent } from '../../../../lib/platform/transport/autopilot-notice.ts'
+import { after, type Sketch, type State, situationOf, standby, voter, votersIn } from './situations.ts'
 
 type Departing = Sketch & { readonly intent?: Intent }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { decide } from '../../../../lib/host/members/decide.js'
-import type { Situation } from '../../../../lib/host/members/voter-safety.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { type Sketch, situationOf, standby, voter } from './situations.js'
+import { decide } from '../../../../lib/host/members/decide.ts'
+import type { Situation } from '../../../../lib/host/members/voter-safety.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { type Sketch, situationOf, standby, voter } from './situations.ts'
 
 const works = { canPromote: true, breaksTies: true }
 const fails = { store: { canPromote: false, breaksTies: true } }

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { OpenedPeer } from '../../../../lib/host/peer.js'
-import { servePeer } from '../../../../lib/thread/peer-server.js'
-import { ThreadedPeer } from '../../../../lib/thread/threaded-peer.js'
-import { causesIn, figure } from '../../../support/peers/metric-samples.js'
-import { TwoThreads } from '../../thread/two-threads.js'
+import { OpenedPeer } from '../../../../lib/host/peer.ts'
+import { servePeer } from '../../../../lib/thread/peer-server.ts'
+import { ThreadedPeer } from '../../../../lib/thread/threaded-peer.ts'
+import { causesIn, figure } from '../../../support/peers/metric-samples.ts'
+import { TwoThreads } from '../../thread/two-threads.ts'
 
 describe('the metrics of a peer whose thread is silent', () => {
   it('O1: report that after 5 s, without a call that blocks the application', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { ApplicationHeap } from '../../../../lib/host/monitors/application-heap.js'
-import { FakeGauge } from '../../../support/peers/fake-gauge.js'
+import { ApplicationHeap } from '../../../../lib/host/monitors/application-heap.ts'
+import { FakeGauge } from '../../../support/peers/fake-gauge.ts'
 
 function watched() {
   const gauge = new FakeGauge()

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/monitors/commit-watch.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import { systemPoolSampler } from '../../../../lib/platform/pool-sampler.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/monitors/commit-watch.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import { systemPoolSampler } from '../../../../lib/platform/pool-sampler.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 describe('commit watch', () => {
   let clock: VirtualClock

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { MemoryWatch } from '../../../../lib/host/monitors/memory-watch.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import { oldGenerationLimit } from '../../../../lib/platform/memory-gauge.js'
-import { FakeGauge } from '../../../support/peers/fake-gauge.js'
-import { settled, VirtualClock } from '../../../support/virtual-clock.js'
+import { MemoryWatch } from '../../../../lib/host/monitors/memory-watch.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import { oldGenerationLimit } from '../../../../lib/platform/memory-gauge.ts'
+import { FakeGauge } from '../../../support/peers/fake-gauge.ts'
+import { settled, VirtualClock } from '../../../support/virtual-clock.ts'
 
 async function watched(ownThread = true) {
   const clock = new VirtualClock()

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { ProposalSizes } from '../../../../lib/host/monitors/proposal-sizes.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/txn.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { ProposalSizes } from '../../../../lib/host/monitors/proposal-sizes.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../lib/model/messages/txn.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
 
 const proposal = (epoch: number, bytes: number | undefined): Proposal => ({
   zxid: zxid(epoch, 1),

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { StallWatch } from '../../../../lib/host/monitors/stall-watch.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
-import type { Stall } from '../../../../lib/platform/suspend-aware-clock.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import { StallWatch } from '../../../../lib/host/monitors/stall-watch.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
+import type { Stall } from '../../../../lib/platform/suspend-aware-clock.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 describe('stall watch', () => {
   let clock: VirtualClock

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
-import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
+import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.ts'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
 
 describe('the option autopilot', () => {
   const resolved = (more: object) =>

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { type PeerOptions, resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
-import { hasCode } from '../../../../lib/model/errors.js'
-import type { Transport } from '../../../../lib/platform/transport/transport.js'
+import { type PeerOptions, resolvePeerOptions } from '../../../../lib/host/options/peer-options.ts'
+import { hasCode } from '../../../../lib/model/errors.ts'
+import type { Transport } from '../../../../lib/platform/transport/transport.ts'
 
 const transport = {
   address: 'memory://x',

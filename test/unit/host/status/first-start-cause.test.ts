@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { FirstStartWait } from '../../../../lib/core/peer-status.js'
-import { firstStartCause } from '../../../../lib/host/status/leaderless-causes.js'
-import { blockingCause } from '../../../../lib/model/health-causes.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
+import type { FirstStartWait } from '../../../../lib/core/peer-status.ts'
+import { firstStartCause } from '../../../../lib/host/status/leaderless-causes.ts'
+import { blockingCause } from '../../../../lib/model/health-causes.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
 
 describe('an initial voter that waits for the others', () => {
   const wait: FirstStartWait = { unheard: [1, 3] as PeerId[], holding: [], origins: [] }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type Logger, Peer } from '../../../../lib/index.js'
-import { blockingCause, warningCause } from '../../../../lib/model/health-causes.js'
+import { type Logger, Peer } from '../../../../lib/index.ts'
+import { blockingCause, warningCause } from '../../../../lib/model/health-causes.ts'
 
 describe('health()', () => {
   it('has no reason while a lone peer serves, and says why it does not after close()', async () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { RoleHistory } from '../../../../lib/host/monitors/role-history.js'
-import { Peer } from '../../../../lib/index.js'
-import { type LogFields, silentLogger } from '../../../../lib/platform/logger.js'
-import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
+import { RoleHistory } from '../../../../lib/host/monitors/role-history.ts'
+import { Peer } from '../../../../lib/index.ts'
+import { type LogFields, silentLogger } from '../../../../lib/platform/logger.ts'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
 
 type Status = Parameters<RoleHistory['statusChanged']>[0]
 

@@ -2,8 +2,8 @@ import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provi
 import { expect } from 'chai'
 import { BehaviorSubject, defer, Observable } from 'rxjs'
 import * as z from 'zod'
-import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
-import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.js'
+import { Client, json, type StartedClient, text } from '../../../../lib/index.ts'
+import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.ts'
 import {
   type CronTime,
   FleetCron,
@@ -11,15 +11,15 @@ import {
   OnLeader,
   QueueWorker,
   VivariumModule,
-} from '../../../../lib/integrations/nestjs/index.js'
-import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
-import { aborted } from '../../../../lib/platform/waits.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { applications, decorate, jobClass } from '../../../support/peers/nest-application.js'
-import { refused } from '../../../support/refusal.js'
-import { turns } from '../../../support/until.js'
+} from '../../../../lib/integrations/nestjs/index.ts'
+import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.ts'
+import { aborted } from '../../../../lib/platform/waits.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { applications, decorate, jobClass } from '../../../support/peers/nest-application.ts'
+import { refused } from '../../../support/refusal.ts'
+import { turns } from '../../../support/until.ts'
 
 const EACH_SECOND = '* * * * * *'
 /** A Tuesday. */

@@ -2,17 +2,17 @@ import { Module } from '@nestjs/common'
 import { ConfigModule, ConfigService } from '@nestjs/config'
 import { HealthCheckService, TerminusModule } from '@nestjs/terminus'
 import { expect } from 'chai'
-import { Client, json, type Settings, type StartedClient, text } from '../../../../lib/index.js'
+import { Client, json, type Settings, type StartedClient, text } from '../../../../lib/index.ts'
 import {
   getSettingsToken,
   InjectSettings,
   VivariumHealthIndicator,
   VivariumModule,
-} from '../../../../lib/integrations/nestjs/index.js'
-import { Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { applications } from '../../../support/peers/nest-application.js'
-import { refused } from '../../../support/refusal.js'
+} from '../../../../lib/integrations/nestjs/index.ts'
+import { Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { applications } from '../../../support/peers/nest-application.ts'
+import { refused } from '../../../support/refusal.ts'
 
 describe('VivariumModule', () => {
   const { boot } = applications()

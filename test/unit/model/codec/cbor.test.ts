@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decodeCborValue, encodeCborValue } from '../../../../lib/model/codec/cbor.js'
-import { readableCbor, scanCbor } from '../../../../lib/model/codec/cbor-scan.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { foreignCbor } from './foreign-cbor.js'
+import { decodeCborValue, encodeCborValue } from '../../../../lib/model/codec/cbor.ts'
+import { readableCbor, scanCbor } from '../../../../lib/model/codec/cbor-scan.ts'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { foreignCbor } from './foreign-cbor.ts'
 
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'CODEC_ERROR')
 const hex = (digits: string) => Uint8Array.from(Buffer.from(digits, 'hex'))

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { crc32 } from '../../../../lib/model/codec/checksum.js'
+import { crc32 } from '../../../../lib/model/codec/checksum.ts'
 
 /** The definition of the checksum, computed bit by bit. */
 function reference(bytes: Uint8Array): number {

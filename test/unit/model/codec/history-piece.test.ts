@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { PieceWriter, piecesFor, statesIn } from '../../../../lib/model/codec/history-piece.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { Permission } from '../../../../lib/model/tree/acl.js'
-import type { HistoryPiece, ReplacedQuery, ReplacedZnode } from '../../../../lib/model/tree/history-piece.js'
-import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { znode } from '../../../../lib/testing/compliance/storage-values.js'
+import { PieceWriter, piecesFor, statesIn } from '../../../../lib/model/codec/history-piece.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { Permission } from '../../../../lib/model/tree/acl.ts'
+import type { HistoryPiece, ReplacedQuery, ReplacedZnode } from '../../../../lib/model/tree/history-piece.ts'
+import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
+import { znode } from '../../../../lib/testing/compliance/storage-values.ts'
 
 const session = '0100000000000001' as SessionId
 const state = (path: string, n: number) => ({ path, before: znode(n), zxid: zxid(1, n), time: n, session })

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { decodeMessage, encodeMessage } from '../../../../lib/model/codec/message-codec.js'
-import { recordOf } from '../../../../lib/model/codec/record.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { bytes, peerMessage, peerMessages, proposal } from '../../../support/arbitraries.js'
+import { decodeMessage, encodeMessage } from '../../../../lib/model/codec/message-codec.ts'
+import { recordOf } from '../../../../lib/model/codec/record.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { bytes, peerMessage, peerMessages, proposal } from '../../../support/arbitraries.ts'
 
 const frameOf = (message: PeerMessage): Uint8Array => new Uint8Array(Buffer.concat(encodeMessage(message)))
 const session = '0100000000000001' as SessionId

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { addPath, FILTER_BYTES, mayHavePath } from '../../../../lib/model/codec/path-filter.js'
+import { addPath, FILTER_BYTES, mayHavePath } from '../../../../lib/model/codec/path-filter.ts'
 
 describe('the filter of paths', () => {
   const filter = new Uint8Array(FILTER_BYTES)

@@ -1,14 +1,14 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { crc32 } from '../../../../lib/model/codec/checksum.js'
+import { crc32 } from '../../../../lib/model/codec/checksum.ts'
 import {
   decodeSnapshotChunk,
   SNAPSHOT_CHUNK_BYTES_MAX,
   SnapshotChunkWriter,
   type SnapshotEntry,
-} from '../../../../lib/model/codec/snapshot-chunk.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import { bytes, text } from '../../../support/arbitraries.js'
+} from '../../../../lib/model/codec/snapshot-chunk.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import { bytes, text } from '../../../support/arbitraries.ts'
 
 function chunksOf(entries: readonly SnapshotEntry[]): Uint8Array[] {
   const writer = new SnapshotChunkWriter()

@@ -1,20 +1,20 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { crc32 } from '../../../../lib/model/codec/checksum.js'
+import { crc32 } from '../../../../lib/model/codec/checksum.ts'
 import {
   decodeSession,
   decodeZnode,
   encodeSession,
   encodeZnode,
   SharedParts,
-} from '../../../../lib/model/codec/tree-codec.js'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { SessionId } from '../../../../lib/model/ids.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import type { Znode } from '../../../../lib/model/tree/znode.js'
-import { DATA_AS_STRING_MAX, keepData } from '../../../../lib/model/tree/znode-data.js'
-import { zxid } from '../../../../lib/model/zxid.js'
-import { sessionRecord, znode } from '../../../support/arbitraries.js'
+} from '../../../../lib/model/codec/tree-codec.ts'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { SessionId } from '../../../../lib/model/ids.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import type { Znode } from '../../../../lib/model/tree/znode.ts'
+import { DATA_AS_STRING_MAX, keepData } from '../../../../lib/model/tree/znode-data.ts'
+import { zxid } from '../../../../lib/model/zxid.ts'
+import { sessionRecord, znode } from '../../../support/arbitraries.ts'
 
 const sample: Znode = {
   data: Uint8Array.from([1, 2, 3]),

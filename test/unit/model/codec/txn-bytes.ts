@@ -1,8 +1,8 @@
 /** A txn as bytes of its own, without the record around it. */
-import { asBuffer, CborReader } from '../../../../lib/model/codec/cbor-reader.js'
-import { CborWriter } from '../../../../lib/model/codec/cbor-writer.js'
-import { readTxn, txnCodec } from '../../../../lib/model/codec/txn-codec.js'
-import type { Txn } from '../../../../lib/model/messages/txn.js'
+import { asBuffer, CborReader } from '../../../../lib/model/codec/cbor-reader.ts'
+import { CborWriter } from '../../../../lib/model/codec/cbor-writer.ts'
+import { readTxn, txnCodec } from '../../../../lib/model/codec/txn-codec.ts'
+import type { Txn } from '../../../../lib/model/messages/txn.ts'
 
 export function encodeTxn(txn: Txn): Uint8Array {
   const writer = new CborWriter()

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { changedMembers, memberChangeErrors } from '../../../../lib/model/members/changed-members.js'
-import { clientAddressOf, memberLines, readConfigText } from '../../../../lib/model/members/server-lines.js'
-import { memberChange } from '../../../../lib/zookeeper/jute/extensions.js'
-import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
-import { changeOf, recordOf } from '../../../../lib/zookeeper/jute/reconfig-text.js'
-import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
+import { changedMembers, memberChangeErrors } from '../../../../lib/model/members/changed-members.ts'
+import { clientAddressOf, memberLines, readConfigText } from '../../../../lib/model/members/server-lines.ts'
+import { memberChange } from '../../../../lib/zookeeper/jute/extensions.ts'
+import { JuteReader } from '../../../../lib/zookeeper/jute/reader.ts'
+import { changeOf, recordOf } from '../../../../lib/zookeeper/jute/reconfig-text.ts'
+import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.ts'
 
 const LINES = [
   'server.1=a:1:2:participant;a:3;0.0.0.0:4',

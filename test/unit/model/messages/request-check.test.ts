@@ -1,17 +1,17 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { CborWriter } from '../../../../lib/model/codec/cbor-writer.js'
-import { requestCodec } from '../../../../lib/model/codec/request-codec.js'
-import type { ForwardableRequest, Request } from '../../../../lib/model/messages/request.js'
+import { CborWriter } from '../../../../lib/model/codec/cbor-writer.ts'
+import { requestCodec } from '../../../../lib/model/codec/request-codec.ts'
+import type { ForwardableRequest, Request } from '../../../../lib/model/messages/request.ts'
 import {
   isTooLarge,
   REQUEST_SLACK_BYTES,
   requestBytes,
   requestRefusal,
-} from '../../../../lib/model/messages/request-check.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
-import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+} from '../../../../lib/model/messages/request-check.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 
 const LIMIT = 1000
 const refusal = (request: unknown) => requestRefusal(request as Request, LIMIT)

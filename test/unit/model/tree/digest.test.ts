@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { formatDigest, type StateDigest, sameDigest, sumOfDigest } from '../../../../lib/model/tree/digest.js'
+import { formatDigest, type StateDigest, sameDigest, sumOfDigest } from '../../../../lib/model/tree/digest.ts'
 
 const full: StateDigest = { high: 1, low: 0xffffffff, system: { high: 2, low: 3 } }
 const { high, low } = full

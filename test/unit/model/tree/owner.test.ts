@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import type { SessionId } from '../../../../lib/model/ids.js'
+import type { SessionId } from '../../../../lib/model/ids.ts'
 import {
   CONTAINER_SENTINEL,
   isSentinel,
@@ -8,7 +8,7 @@ import {
   TTL_MAX_MS,
   ttlOf,
   ttlSentinel,
-} from '../../../../lib/model/tree/znode.js'
+} from '../../../../lib/model/tree/znode.ts'
 
 describe('owner of a znode', () => {
   it("has ZooKeeper's bits for a TTL: 0xFF, 16 bits of 0, 40 bits of milliseconds", () => {

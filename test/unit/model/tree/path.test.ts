@@ -6,7 +6,7 @@ import {
   sequenceSuffix,
   validatePath,
   validatePathForCreate,
-} from '../../../../lib/model/tree/path.js'
+} from '../../../../lib/model/tree/path.ts'
 
 describe('path', () => {
   for (const path of [

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { readQuota, writeQuota } from '../../../../lib/model/tree/quota-text.js'
+import { readQuota, writeQuota } from '../../../../lib/model/tree/quota-text.ts'
 
 const numbers = (text: string) => {
   const { count, bytes, countHardLimit, byteHardLimit } = readQuota(text)

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { contentState } from '../../../../lib/core/tree/digest.js'
-import { bytesOfData, DATA_AS_STRING_MAX, keepData } from '../../../../lib/model/tree/znode-data.js'
+import { contentState } from '../../../../lib/core/tree/digest.ts'
+import { bytesOfData, DATA_AS_STRING_MAX, keepData } from '../../../../lib/model/tree/znode-data.ts'
 
 const bytes = fc.uint8Array({ maxLength: DATA_AS_STRING_MAX + 20 }).map(array => Uint8Array.from(array))
 

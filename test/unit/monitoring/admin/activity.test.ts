@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { ActivityMeter } from '../../../../lib/host/metrics/activity-meter.js'
-import type { Activity } from '../../../../lib/model/messages/inspection.js'
-import type { MemberAnswer } from '../../../../lib/monitoring/admin/source.js'
-import { activityView } from '../../../../lib/monitoring/admin/views/ensemble-view.js'
+import { ActivityMeter } from '../../../../lib/host/metrics/activity-meter.ts'
+import type { Activity } from '../../../../lib/model/messages/inspection.ts'
+import type { MemberAnswer } from '../../../../lib/monitoring/admin/source.ts'
+import { activityView } from '../../../../lib/monitoring/admin/views/ensemble-view.ts'
 
 describe('the activity of the last minutes', () => {
   it('has a step for each 2 s, also while the peer is idle, and keeps five minutes', () => {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { expect } from 'chai'
-import { Guard } from '../../../../lib/monitoring/admin/guard.js'
+import { Guard } from '../../../../lib/monitoring/admin/guard.ts'
 
 describe('the guard of the admin page', () => {
   it('answers only this machine, whatever a header says, unless allowRemote is set', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { encodeCborValue } from '../../../../lib/model/codec/cbor.js'
-import { previewOf } from '../../../../lib/monitoring/admin/views/tree-reads.js'
+import { encodeCborValue } from '../../../../lib/model/codec/cbor.ts'
+import { previewOf } from '../../../../lib/monitoring/admin/views/tree-reads.ts'
 
 describe('the preview of a dead letter or an earlier value', () => {
   it('has CBOR decoded, in one line', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SharedReads } from '../../../../lib/monitoring/admin/views/views.js'
+import { SharedReads } from '../../../../lib/monitoring/admin/views/views.ts'
 
 describe('a read that admin pages share', () => {
   it('is made once for all, and again after a pause that grows with its cost, or after a change', async () => {

@@ -2,13 +2,13 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { PeerReads } from '../../../../lib/host/clients/peer-reads.js'
-import { type ListDependencies, listWatches } from '../../../../lib/host/inspection/lists.js'
-import { RoleHistory } from '../../../../lib/host/monitors/role-history.js'
-import type { PeerId } from '../../../../lib/index.js'
-import { difference } from '../../../../lib/monitoring/admin/page/line-difference.js'
-import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../../../lib/monitoring/admin/page/value-forms.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
+import { PeerReads } from '../../../../lib/host/clients/peer-reads.ts'
+import { type ListDependencies, listWatches } from '../../../../lib/host/inspection/lists.ts'
+import { RoleHistory } from '../../../../lib/host/monitors/role-history.ts'
+import type { PeerId } from '../../../../lib/index.ts'
+import { difference } from '../../../../lib/monitoring/admin/page/line-difference.ts'
+import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../../../lib/monitoring/admin/page/value-forms.ts'
+import { silentLogger } from '../../../../lib/platform/logger.ts'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const seeded = { seed: 1, numRuns: 300 }

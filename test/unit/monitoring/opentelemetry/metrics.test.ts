@@ -1,9 +1,9 @@
 import { DataPointType, MeterProvider, type MetricData, MetricReader } from '@opentelemetry/sdk-metrics'
 import { expect } from 'chai'
-import { catalog, type MetricName } from '../../../../lib/host/metrics/catalog.js'
-import { Peer } from '../../../../lib/index.js'
-import { bridgeMetrics } from '../../../../lib/monitoring/opentelemetry/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { catalog, type MetricName } from '../../../../lib/host/metrics/catalog.ts'
+import { Peer } from '../../../../lib/index.ts'
+import { bridgeMetrics } from '../../../../lib/monitoring/opentelemetry/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 /** The name after an exporter to Prometheus. */
 function exportedName(metric: MetricData): string {

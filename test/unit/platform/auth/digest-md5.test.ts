@@ -7,7 +7,7 @@ import {
   proofsOf,
   REALM,
   readDirectives,
-} from '../../../../lib/platform/auth/digest-md5.js'
+} from '../../../../lib/platform/auth/digest-md5.ts'
 
 function sides(username = 'bob', password = 'secret') {
   const server = new DigestMd5Server(new Map([[username, password]]), Buffer.alloc(18, 1))

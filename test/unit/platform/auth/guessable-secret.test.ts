@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { expect } from 'chai'
-import { whyGuessable } from '../../../../lib/platform/auth/guessable-secret.js'
-import { sampleSecret } from '../../../../lib/start/secret-variables.js'
+import { whyGuessable } from '../../../../lib/platform/auth/guessable-secret.ts'
+import { sampleSecret } from '../../../../lib/start/secret-variables.ts'
 
 describe('a secret that is easy to guess', () => {
   it('is a placeholder, the name of a file, or a repetition', () => {

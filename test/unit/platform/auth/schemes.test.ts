@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import type { AuthScheme } from '../../../../lib/platform/auth/auth-scheme.js'
+import type { AuthScheme } from '../../../../lib/platform/auth/auth-scheme.ts'
 import {
   Authenticator,
   digestScheme,
@@ -7,9 +7,9 @@ import {
   ipScheme,
   standardSchemes,
   x509Scheme,
-} from '../../../../lib/platform/auth/authenticator.js'
-import { digestOf, isDigestAlgorithm, sameText } from '../../../../lib/platform/auth/digest.js'
-import { bytes } from '../../../support/fake-channel.js'
+} from '../../../../lib/platform/auth/authenticator.ts'
+import { digestOf, isDigestAlgorithm, sameText } from '../../../../lib/platform/auth/digest.ts'
+import { bytes } from '../../../support/fake-channel.ts'
 
 const nowhere = { address: undefined }
 const somewhere = { address: '::ffff:10.1.2.3' }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type RelayedSpan, republish } from '../../../../lib/platform/tracing/leader-spans.js'
-import { leaderChannel } from '../../../../lib/platform/tracing/spans.js'
+import { type RelayedSpan, republish } from '../../../../lib/platform/tracing/leader-spans.ts'
+import { leaderChannel } from '../../../../lib/platform/tracing/spans.ts'
 
 describe("a leader's span from the peer's thread", () => {
   it('has a JSON form', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { hasCode } from '../../../../lib/model/errors.js'
-import { FrameDecoder, frameHeader } from '../../../../lib/platform/transport/frame.js'
-import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.js'
+import { hasCode } from '../../../../lib/model/errors.ts'
+import { FrameDecoder, frameHeader } from '../../../../lib/platform/transport/frame.ts'
+import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.ts'
 
 const framed = (...frames: Uint8Array[]) => Buffer.concat(frames.flatMap(frame => [frameHeader(frame.length), frame]))
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
-import { ZERO } from '../../../../lib/model/zxid.js'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.ts'
+import { ZERO } from '../../../../lib/model/zxid.ts'
 import {
   checkHello,
   decodeHello,
@@ -15,8 +15,8 @@ import {
   isRefusal,
   membersHash,
   refusalCodes,
-} from '../../../../lib/platform/transport/handshake.js'
-import { FIRST_FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.js'
+} from '../../../../lib/platform/transport/handshake.ts'
+import { FIRST_FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.ts'
 
 const one: Hello = {
   protocolLowest: 1,

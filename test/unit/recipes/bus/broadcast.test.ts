@@ -1,13 +1,13 @@
 /** The broadcasts of a Bus, on virtual time. */
 import { expect } from 'chai'
 import { delayWhen, firstValueFrom, take, toArray } from 'rxjs'
-import { json, Permission, raw, text } from '../../../../lib/index.js'
-import { Link } from '../../../../lib/recipes/bus/link.js'
-import { TimeSlices } from '../../../../lib/recipes/bus/time-slices.js'
-import { Bus } from '../../../../lib/recipes/index.js'
-import { BusBench } from '../../../integration/bus/bus-bench.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
+import { json, Permission, raw, text } from '../../../../lib/index.ts'
+import { Link } from '../../../../lib/recipes/bus/link.ts'
+import { TimeSlices } from '../../../../lib/recipes/bus/time-slices.ts'
+import { Bus } from '../../../../lib/recipes/index.ts'
+import { BusBench } from '../../../integration/bus/bus-bench.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
 
 const MIB = 1024 * 1024
 

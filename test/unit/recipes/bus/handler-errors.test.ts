@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { BusBench } from '../../../integration/bus/bus-bench.js'
+import { BusBench } from '../../../integration/bus/bus-bench.ts'
 
 describe('the error of a bus handler', () => {
   const bench = new BusBench()

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { BusBench } from '../../../integration/bus/bus-bench.js'
-import { refused } from '../../../support/refusal.js'
+import { BusBench } from '../../../integration/bus/bus-bench.ts'
+import { refused } from '../../../support/refusal.ts'
 
 describe('a value of a bus whose content JSON drops', () => {
   const bench = new BusBench()

@@ -1,10 +1,10 @@
 /** Three members on virtual time, whose secrets the tests change one member at a time. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { Permission, text } from '../../../../lib/index.js'
-import { storeKeysOf } from '../../../../lib/platform/auth/store-keys.js'
-import { VirtualTransport } from '../../../../lib/testing/virtual/virtual-transport.js'
-import { BusBench } from '../../../integration/bus/bus-bench.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { Permission, text } from '../../../../lib/index.ts'
+import { storeKeysOf } from '../../../../lib/platform/auth/store-keys.ts'
+import { VirtualTransport } from '../../../../lib/testing/virtual/virtual-transport.ts'
+import { BusBench } from '../../../integration/bus/bus-bench.ts'
 
 describe('T4: the key of a bus', () => {
   let first = ['old', 'old', 'old']

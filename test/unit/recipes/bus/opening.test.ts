@@ -1,9 +1,9 @@
 /** The client ends while its bus opens, on virtual time. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { Bus, RateLimiter } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { upTo } from '../../../support/peers/observations.js'
+import type { Client } from '../../../../lib/index.ts'
+import { Bus, RateLimiter } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { upTo } from '../../../support/peers/observations.ts'
 
 describe('K5: a client that closes at any moment of the opening', function () {
   this.timeout(30_000)

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { Link } from '../../../../lib/recipes/bus/link.js'
-import { Route, type Routed } from '../../../../lib/recipes/bus/route.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import type { Link } from '../../../../lib/recipes/bus/link.ts'
+import { Route, type Routed } from '../../../../lib/recipes/bus/route.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 function fakeLink() {
   const pings: (() => void)[] = []

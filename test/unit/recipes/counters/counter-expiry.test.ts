@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { ZooKeeperError } from '../../../../lib/index.js'
-import { Counter } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
-import { refused } from '../../../support/refusal.js'
+import { ZooKeeperError } from '../../../../lib/index.ts'
+import { Counter } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/open-ensemble.ts'
+import { refused } from '../../../support/refusal.ts'
 
 describe('a counter without a ttl', () => {
   for (const amount of [0, 5, -10])

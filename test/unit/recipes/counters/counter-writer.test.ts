@@ -1,10 +1,10 @@
 /** A counter on an ensemble with other options. test/integration/channels/recipes/counter.ts has the counter's suite. */
 import { expect } from 'chai'
-import type { MultiOp } from '../../../../lib/client/calls/transaction.js'
-import { Client } from '../../../../lib/index.js'
-import { Counter } from '../../../../lib/recipes/counters/counter.js'
-import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
+import type { MultiOp } from '../../../../lib/client/calls/transaction.ts'
+import { Client } from '../../../../lib/index.ts'
+import { Counter } from '../../../../lib/recipes/counters/counter.ts'
+import { openEnsemble } from '../../../../lib/testing/open-ensemble.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 
 describe('the writer of a counter', () => {
   it('counts where TTL znodes are switched off', async () => {

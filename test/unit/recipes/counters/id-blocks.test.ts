@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { type Client, ZooKeeperError } from '../../../../lib/index.js'
-import type { LossyRestore } from '../../../../lib/model/messages/durability.js'
-import { MAX_EPOCH, ZERO, zxid, zxidFromBigint } from '../../../../lib/model/zxid.js'
-import { count } from '../../../../lib/recipes/counters/counter-writer.js'
-import { IdAllocator } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
-import { refused } from '../../../support/refusal.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { type Client, ZooKeeperError } from '../../../../lib/index.ts'
+import type { LossyRestore } from '../../../../lib/model/messages/durability.ts'
+import { MAX_EPOCH, ZERO, zxid, zxidFromBigint } from '../../../../lib/model/zxid.ts'
+import { count } from '../../../../lib/recipes/counters/counter-writer.ts'
+import { IdAllocator } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/open-ensemble.ts'
+import { refused } from '../../../support/refusal.ts'
 
 /** Gives the client the reports of a fleet with a store. The check of the member list goes to the root. */
 function withStore(zk: Client, losses: LossyRestore[], stored = async (): Promise<void> => undefined) {

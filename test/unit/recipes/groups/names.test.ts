@@ -1,10 +1,10 @@
 /** The default names in a Group, and the warning about a name that another session has. */
 import { hostname } from 'node:os'
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { Group } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { codeOf, Heard } from '../../../support/refusal.js'
+import type { Client } from '../../../../lib/index.ts'
+import { Group } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { codeOf, Heard } from '../../../support/refusal.ts'
 
 const NAME = `${hostname()}:${process.pid}`
 const TIMEOUT_MS = 10_000

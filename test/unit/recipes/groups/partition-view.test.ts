@@ -1,7 +1,7 @@
 /** How many shares each member of a partition gets. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { quotaOf } from '../../../../lib/recipes/groups/partition-view.js'
+import { quotaOf } from '../../../../lib/recipes/groups/partition-view.ts'
 
 describe('a partition', () => {
   it('has quotas that add up, and that never shrink when a member leaves', async () => {

@@ -1,9 +1,9 @@
 /** A semaphore whose first waiters have died, and whose sessions have not expired yet. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { Semaphore } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { contentOf, resultOf, upTo, watched } from '../../../support/peers/observations.js'
+import type { Client } from '../../../../lib/index.ts'
+import { Semaphore } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { contentOf, resultOf, upTo, watched } from '../../../support/peers/observations.ts'
 
 describe('a semaphore with a dead waiter', () => {
   let ensemble: Ensemble

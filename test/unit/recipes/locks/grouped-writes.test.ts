@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { Client, ZooKeeperError } from '../../../../lib/index.js'
-import { Lock } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { Recorder } from '../../../integration/tracing/recorder.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
-import { upTo } from '../../../support/peers/observations.js'
+import { Client, ZooKeeperError } from '../../../../lib/index.ts'
+import { Lock } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { Recorder } from '../../../integration/tracing/recorder.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
+import { upTo } from '../../../support/peers/observations.ts'
 
 const codeOf = (call: Promise<unknown>) =>
   call.then(

@@ -1,11 +1,11 @@
 /** What many waiters cost, counted in the reads that they send and the names that they get. */
 import { expect } from 'chai'
-import { Watches } from '../../../../lib/client/streams/watches.js'
-import { Client } from '../../../../lib/index.js'
-import { Lock, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { replaceMethod } from '../../../simulation/mutants/mutant.js'
-import { contentOf, resultOf, upTo } from '../../../support/peers/observations.js'
+import { Watches } from '../../../../lib/client/streams/watches.ts'
+import { Client } from '../../../../lib/index.ts'
+import { Lock, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
+import { contentOf, resultOf, upTo } from '../../../support/peers/observations.ts'
 
 /** A read counts as this many names. */
 const READ = 10

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/index.js'
-import { type Lease, Lock, lead, MultiLock, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { refused } from '../../../support/refusal.js'
+import type { Client } from '../../../../lib/index.ts'
+import { type Lease, Lock, lead, MultiLock, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { refused } from '../../../support/refusal.ts'
 
 describe('a lock and a semaphore at one path', () => {
   let ensemble: Ensemble

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { NEVER_ABORTS } from '../../../../lib/platform/waits.js'
-import { createContender } from '../../../../lib/recipes/lease/contender.js'
-import type { WaitQueue } from '../../../../lib/recipes/lease/wait-queue.js'
-import { LOCK } from '../../../../lib/recipes/locks/lock.js'
-import { labelOf, PermitQueue, type Reached } from '../../../../lib/recipes/locks/permit-queue.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { NEVER_ABORTS } from '../../../../lib/platform/waits.ts'
+import { createContender } from '../../../../lib/recipes/lease/contender.ts'
+import type { WaitQueue } from '../../../../lib/recipes/lease/wait-queue.ts'
+import { LOCK } from '../../../../lib/recipes/locks/lock.ts'
+import { labelOf, PermitQueue, type Reached } from '../../../../lib/recipes/locks/permit-queue.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 
 /** The waiters of one session, at a semaphore with two of its three permits free. */
 async function lineUp(ensemble: Ensemble, ...wanted: number[]) {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { type Lease, Lock } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 describe('the waiter of a lock whose client renews its session', () => {
   it('K3: joins the queue again, and gets the lock only after the holder', async () => {

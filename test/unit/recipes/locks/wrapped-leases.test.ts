@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { type Lease, Lock } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 const wrappers: Record<string, (lease: Lease) => { signal: AbortSignal }> = {
   'a spread': lease => ({ ...lease }),

@@ -1,10 +1,10 @@
 /** K7: concurrent calls of a queue share writes, and a program sees the same as if it had sent them one by one. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { json } from '../../../../lib/index.js'
-import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
+import { json } from '../../../../lib/index.ts'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
 
 const HOUR_MS = 3_600_000
 

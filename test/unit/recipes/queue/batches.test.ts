@@ -2,12 +2,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { getEventListeners } from 'node:events'
 import { expect } from 'chai'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, text, ZooKeeperError } from '../../../../lib/index.js'
-import { Queue, type QueueItem, Topic } from '../../../../lib/recipes/index.js'
-import { QueueTaker } from '../../../../lib/recipes/queue/queue-taker.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { resultOf } from '../../../support/peers/observations.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, text, ZooKeeperError } from '../../../../lib/index.ts'
+import { Queue, type QueueItem, Topic } from '../../../../lib/recipes/index.ts'
+import { QueueTaker } from '../../../../lib/recipes/queue/queue-taker.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
 
 type Kind = 'put' | 'claim' | 'finish'
 type Hook = (send: () => Promise<unknown>) => Promise<unknown>

@@ -1,9 +1,9 @@
 /** The read before a claim, when it fails. */
 import { expect } from 'chai'
-import { ZooKeeperError } from '../../../../lib/index.js'
-import { ClaimPlanner } from '../../../../lib/recipes/queue/claim-planner.js'
-import type { QueueContext } from '../../../../lib/recipes/queue/queue-context.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { ZooKeeperError } from '../../../../lib/index.ts'
+import { ClaimPlanner } from '../../../../lib/recipes/queue/claim-planner.ts'
+import type { QueueContext } from '../../../../lib/recipes/queue/queue-context.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 describe('the read of a batch of items on a closed client', () => {
   // A batch is empty if its items were taken or have come back while the taker was waiting.

@@ -1,11 +1,11 @@
 /** K22 and K23: the calls of an operator, and a concurrency that changes. */
 import { expect } from 'chai'
 import { BehaviorSubject, EMPTY, of, Subject, throwError } from 'rxjs'
-import { type Client, json, text } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { Heard, refused } from '../../../support/refusal.js'
+import { type Client, json, text } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
+import { Heard, refused } from '../../../support/refusal.ts'
 
 describe('the controls of a queue', () => {
   let ensemble: Ensemble

@@ -1,11 +1,11 @@
 /** K18: which deliveries make an item a dead letter. */
 import { expect } from 'chai'
-import { type Client, json, op, READ_ACL_UNSAFE } from '../../../../lib/index.js'
-import { Queue, type QueueItem, type QueueOptions, type WorkOptions } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { crashOf } from '../../../support/peers/client-crash.js'
-import { resultOf } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
+import { type Client, json, op, READ_ACL_UNSAFE } from '../../../../lib/index.ts'
+import { Queue, type QueueItem, type QueueOptions, type WorkOptions } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { crashOf } from '../../../support/peers/client-crash.ts'
+import { resultOf } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
 
 type Handle = (item: QueueItem<unknown>) => unknown
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { first, firstValueFrom, timeout } from 'rxjs'
-import { json, op } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { openEnsemble } from '../../../../lib/testing/index.js'
+import { json, op } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 describe("the guide's request that waits for its result", () => {
   it('puts its job again if its reply goes, and leaves nothing behind', async () => {

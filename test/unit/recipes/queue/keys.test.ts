@@ -1,11 +1,11 @@
 /** K21: keys beside kazoo, after crashes, and when a call loses a race or its answer. */
 import { expect } from 'chai'
-import { Client, json, type MultiOp, op, type ReadOp, ZooKeeperError } from '../../../../lib/index.js'
-import { Queue } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { crashOf } from '../../../support/peers/client-crash.js'
-import { upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
+import { Client, json, type MultiOp, op, type ReadOp, ZooKeeperError } from '../../../../lib/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { crashOf } from '../../../support/peers/client-crash.ts'
+import { upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
 
 type Hook = (send: () => Promise<unknown>) => Promise<unknown>
 

@@ -1,11 +1,11 @@
 /** When an item comes again, at which position, and what its dead letter says. */
 import { expect } from 'chai'
-import { type Client, json } from '../../../../lib/index.js'
-import { Queue, type QueueItem, type QueueOptions } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { crashOf } from '../../../support/peers/client-crash.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { Heard, refused } from '../../../support/refusal.js'
+import { type Client, json } from '../../../../lib/index.ts'
+import { Queue, type QueueItem, type QueueOptions } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { crashOf } from '../../../support/peers/client-crash.ts'
+import { resultOf, upTo } from '../../../support/peers/observations.ts'
+import { Heard, refused } from '../../../support/refusal.ts'
 
 describe('the retries of a queue', () => {
   let ensemble: Ensemble

@@ -1,11 +1,11 @@
 /** The schema of a queue's items, as its option or in the client's codec. */
 import { expect } from 'chai'
 import * as z from 'zod'
-import { type Client, json, op, raw, withSchema } from '../../../../lib/index.js'
-import { Queue, Topic } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
-import { record, resultOf, upTo } from '../../../support/peers/observations.js'
-import { refused } from '../../../support/refusal.js'
+import { type Client, json, op, raw, withSchema } from '../../../../lib/index.ts'
+import { Queue, Topic } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { record, resultOf, upTo } from '../../../support/peers/observations.ts'
+import { refused } from '../../../support/refusal.ts'
 
 const Mail = z.object({
   subject: z.string().transform(text => text.replaceAll('&', '&amp;')),

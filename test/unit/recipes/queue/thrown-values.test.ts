@@ -1,9 +1,9 @@
 /** No thrown value ends a worker or a schedule, or costs a line of the log. */
 import { expect } from 'chai'
-import { type Client, json } from '../../../../lib/index.js'
-import { type Logger, logLine } from '../../../../lib/platform/logger.js'
-import { Queue, Schedule } from '../../../../lib/recipes/index.js'
-import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { type Client, json } from '../../../../lib/index.ts'
+import { type Logger, logLine } from '../../../../lib/platform/logger.ts'
+import { Queue, Schedule } from '../../../../lib/recipes/index.ts'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 
 const bare = () => Object.assign(Object.create(null), { status: 502 })
 const circular = { status: 502 }

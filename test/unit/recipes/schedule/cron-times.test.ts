@@ -1,7 +1,7 @@
 /** When expressions are due, in particular where the clocks change. */
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
+import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.ts'
 
 const HOUR = 3_600_000
 const at = (iso: string) => Date.parse(iso)

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os'
 import { expect } from 'chai'
-import { type Container, refuseStoreOnNoVolume } from '../../../../lib/start/container/store-volume.js'
-import { Variables } from '../../../../lib/start/variables.js'
+import { type Container, refuseStoreOnNoVolume } from '../../../../lib/start/container/store-volume.ts'
+import { Variables } from '../../../../lib/start/variables.ts'
 
 const mountsAt = (...points: string[]) => ({
   mounts: () => points.map(point => `30 29 0:40 / ${point} rw - overlay overlay rw\n`).join(''),

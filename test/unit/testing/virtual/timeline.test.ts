@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { hasCode } from '../../../../lib/model/errors.js'
-import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+import { hasCode } from '../../../../lib/model/errors.ts'
+import { VirtualTime } from '../../../../lib/testing/virtual/timeline.ts'
+import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
 
 describe('virtual time', () => {
   it('runs events by time, then in insertion order, and drains ticks and microtasks between two', async () => {

@@ -1,12 +1,12 @@
 /** Runs real peers and clients in a virtual world, and checks that they need nothing outside it. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/client/client.js'
-import { text } from '../../../../lib/client/values/codec.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { text } from '../../../../lib/client/values/codec.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { VirtualTime } from '../../../../lib/testing/virtual/timeline.ts'
+import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.ts'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
 
 class TestWorld {
   readonly time = new VirtualTime()

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Connection } from '../../../../lib/platform/transport/transport.js'
-import { transportChecks } from '../../../../lib/testing/compliance/index.js'
-import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { realTimeline, type Timeline, VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.js'
-import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
-import { runChecks } from '../../../support/run-checks.js'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import type { Connection } from '../../../../lib/platform/transport/transport.ts'
+import { transportChecks } from '../../../../lib/testing/compliance/index.ts'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
+import { realTimeline, type Timeline, VirtualTime } from '../../../../lib/testing/virtual/timeline.ts'
+import { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.ts'
+import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.ts'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.ts'
+import { runChecks } from '../../../support/run-checks.ts'
 
 const idOf = (address: string): PeerId => Number(address.slice('memory://'.length)) as PeerId
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { firstValueFrom, skip } from 'rxjs'
-import { type Client, op, Peer } from '../../../../lib/index.js'
-import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
-import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.js'
-import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
+import { type Client, op, Peer } from '../../../../lib/index.ts'
+import { openConnection } from '../../../../lib/zookeeper/client/open-connection.ts'
+import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.ts'
+import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.ts'
 
 describe('the socket of connect()', () => {
   let peer: Peer

@@ -1,12 +1,12 @@
 /** How a remote client finds, keeps and leaves its servers, on a manual clock. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/client/client.js'
-import { internalsOf } from '../../../../lib/client/session/client-internals.js'
-import { text } from '../../../../lib/client/values/codec.js'
-import { parseConnectString } from '../../../../lib/zookeeper/client/connect-string.js'
-import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
-import { openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.js'
-import { ScriptedServers } from './scripted-servers.js'
+import type { Client } from '../../../../lib/client/client.ts'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { text } from '../../../../lib/client/values/codec.ts'
+import { parseConnectString } from '../../../../lib/zookeeper/client/connect-string.ts'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.ts'
+import { openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.ts'
+import { ScriptedServers } from './scripted-servers.ts'
 
 const failure = (call: Promise<unknown>) =>
   call.then(

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
-import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
-import type { DynamicConfig } from '../../../../lib/model/members/member-list.js'
-import { zxidFromBigint } from '../../../../lib/model/zxid.js'
-import { encodeTunnelHello, isTunnelHello } from '../../../../lib/platform/transport/tunnel.js'
-import { formatServer } from '../../../../lib/zookeeper/client/connect-string.js'
-import { FleetServers, type OnStopped } from '../../../../lib/zookeeper/client/fleet/fleet-servers.js'
-import { turns } from '../../../support/until.js'
+import { ZooKeeperError } from '../../../../lib/model/errors.ts'
+import type { PeerId } from '../../../../lib/model/ids.ts'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
+import type { DynamicConfig } from '../../../../lib/model/members/member-list.ts'
+import { zxidFromBigint } from '../../../../lib/model/zxid.ts'
+import { encodeTunnelHello, isTunnelHello } from '../../../../lib/platform/transport/tunnel.ts'
+import { formatServer } from '../../../../lib/zookeeper/client/connect-string.ts'
+import { FleetServers, type OnStopped } from '../../../../lib/zookeeper/client/fleet/fleet-servers.ts'
+import { turns } from '../../../support/until.ts'
 
 const listOf = (bootstrapId: string, version: bigint, ...addresses: string[]): DynamicConfig => ({
   ...bootstrapIdField(bootstrapId),

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { clientAddresses, lagOf } from '../../../../lib/zookeeper/client/member-status.js'
+import { clientAddresses, lagOf } from '../../../../lib/zookeeper/client/member-status.ts'
 
 describe('the status of members', () => {
   it('counts the lag within an epoch and across epochs', () => {

@@ -1,6 +1,6 @@
 /** Real sockets for `connect` that a test can cut, hold back, and use to make a server seem older. */
-import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.js'
-import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
+import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.ts'
+import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.ts'
 
 const UNKNOWN_OP_CODE = 9999
 

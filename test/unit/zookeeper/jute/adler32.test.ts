@@ -1,6 +1,6 @@
 import { deflateSync } from 'node:zlib'
 import { expect } from 'chai'
-import { adler32 } from '../../../../lib/zookeeper/jute/adler32.js'
+import { adler32 } from '../../../../lib/zookeeper/jute/adler32.ts'
 
 describe('adler32', () => {
   /** Compressed data in zlib's format ends with this checksum. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { OpCode, shortNameOf } from '../../../../lib/zookeeper/jute/op-codes.js'
+import { OpCode, shortNameOf } from '../../../../lib/zookeeper/jute/op-codes.ts'
 
 describe('opcodes', () => {
   it('have the short names of ZooKeeper, and NA without one', () => {

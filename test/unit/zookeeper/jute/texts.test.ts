@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
-import { list, text } from '../../../../lib/zookeeper/jute/schema.js'
-import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
+import { JuteReader } from '../../../../lib/zookeeper/jute/reader.ts'
+import { list, text } from '../../../../lib/zookeeper/jute/schema.ts'
+import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.ts'
 
 describe('a vector of strings', () => {
   it('is read as it was written, with short, long and non-ASCII strings side by side', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
+import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.ts'
 
 describe('jute writer', () => {
   const frame = (writer: JuteWriter, bytes: number): Uint8Array => {

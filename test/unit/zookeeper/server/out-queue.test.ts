@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
 import { expect } from 'chai'
-import type { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
-import { OutQueue } from '../../../../lib/zookeeper/server/out-queue.js'
-import { settled } from '../../../support/virtual-clock.js'
+import type { JuteWriter } from '../../../../lib/zookeeper/jute/writer.ts'
+import { OutQueue } from '../../../../lib/zookeeper/server/out-queue.ts'
+import { settled } from '../../../support/virtual-clock.ts'
 
 describe('the unsent frames of a client', () => {
   /** What was sent, in order: the number in each frame, or a name. */

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
-import type { ClientRequest } from '../../../../lib/model/messages/request.js'
-import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
-import { UNKNOWN } from '../../../../lib/zookeeper/jute/translate.js'
-import { RequestThrottle } from '../../../../lib/zookeeper/server/limits/request-throttle.js'
-import { SharedLimits } from '../../../../lib/zookeeper/server/limits/shared-limits.js'
-import { OutstandingRequests } from '../../../../lib/zookeeper/server/outstanding-requests.js'
-import { Traffic } from '../../../../lib/zookeeper/server/traffic.js'
-import type { WireRequest } from '../../../../lib/zookeeper/server/wire-frames.js'
-import { VirtualClock } from '../../../support/virtual-clock.js'
+import type { ClientRequest } from '../../../../lib/model/messages/request.ts'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.ts'
+import { UNKNOWN } from '../../../../lib/zookeeper/jute/translate.ts'
+import { RequestThrottle } from '../../../../lib/zookeeper/server/limits/request-throttle.ts'
+import { SharedLimits } from '../../../../lib/zookeeper/server/limits/shared-limits.ts'
+import { OutstandingRequests } from '../../../../lib/zookeeper/server/outstanding-requests.ts'
+import { Traffic } from '../../../../lib/zookeeper/server/traffic.ts'
+import type { WireRequest } from '../../../../lib/zookeeper/server/wire-frames.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 const nothing = (): void => {}
 const request = (opCode: number, kind: ClientRequest['kind'], last = false): WireRequest => ({

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import type { ServerLists } from '../../../../lib/host/status/server-facts.js'
-import { AdminServer } from '../../../../lib/zookeeper/words/admin-server.js'
-import { answerWord } from '../../../../lib/zookeeper/words/four-letter-words.js'
-import { isTooLong, type ServerView, TOO_LONG } from '../../../../lib/zookeeper/words/server-view.js'
+import type { ServerLists } from '../../../../lib/host/status/server-facts.ts'
+import { AdminServer } from '../../../../lib/zookeeper/words/admin-server.ts'
+import { answerWord } from '../../../../lib/zookeeper/words/four-letter-words.ts'
+import { isTooLong, type ServerView, TOO_LONG } from '../../../../lib/zookeeper/words/server-view.ts'
 
 const MIB = 1024 * 1024
 

@@ -3,8 +3,8 @@
  * Where nothing can differ, the text must be equal.
  */
 import { expect } from 'chai'
-import { bothSides, MODES } from '../both-sides.js'
-import { jsonShape } from './json-shapes.js'
+import { bothSides, MODES } from '../both-sides.ts'
+import { jsonShape } from './json-shapes.ts'
 
 /** Statistics that a peer does not keep, or for which it has no equivalent. */
 const STATISTICS = [

@@ -1,13 +1,13 @@
 /** Apache ZooKeeper starts from a peer's snapshot and must have the same tree, with every Stat equal. */
 import { expect } from 'chai'
-import { digestOf, Peer, text } from '../../../../lib/index.js'
-import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
-import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
-import * as records from '../../../../lib/zookeeper/jute/records.js'
-import { testFolder } from '../../../support/temporary-folders.js'
-import { WireClient } from '../../../support/zookeeper/wire-client.js'
-import { absence, Reference, TICK_MS } from '../reference.js'
-import { SUPER } from '../sequence.js'
+import { digestOf, Peer, text } from '../../../../lib/index.ts'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.ts'
+import { JuteReader } from '../../../../lib/zookeeper/jute/reader.ts'
+import * as records from '../../../../lib/zookeeper/jute/records.ts'
+import { testFolder } from '../../../support/temporary-folders.ts'
+import { WireClient } from '../../../support/zookeeper/wire-client.ts'
+import { absence, Reference, TICK_MS } from '../reference.ts'
+import { SUPER } from '../sequence.ts'
 
 describe('the snapshot of a peer, taken to Apache ZooKeeper', function () {
   this.timeout(60_000)

@@ -1,10 +1,10 @@
 /** Compares the answers to the four-letter words with those of Apache ZooKeeper. */
 import { expect } from 'chai'
-import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../../lib/zookeeper/jute/records.js'
-import { WireClient, word } from '../../../support/zookeeper/wire-client.js'
-import { bothSides, MODES, type Mode } from '../both-sides.js'
-import { keysOf, kindsOf, shapeOf } from './word-shapes.js'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.ts'
+import * as records from '../../../../lib/zookeeper/jute/records.ts'
+import { WireClient, word } from '../../../support/zookeeper/wire-client.ts'
+import { bothSides, MODES, type Mode } from '../both-sides.ts'
+import { keysOf, kindsOf, shapeOf } from './word-shapes.ts'
 
 /** The keys of `mntr` that tools read, with the modes that have them. */
 const MONITORED: readonly (readonly [key: string, modes: readonly Mode[]])[] = [

@@ -1,8 +1,8 @@
 /** The three ways in which the user alice reaches an ensemble. */
-import { digestOf } from '../../../../lib/platform/auth/digest.js'
-import { SHORT_LIVED_JVM } from '../java.js'
-import type { Ensemble } from '../servers/ensemble.js'
-import { secrets } from '../servers/secrets.js'
+import { digestOf } from '../../../../lib/platform/auth/digest.ts'
+import { SHORT_LIVED_JVM } from '../java.ts'
+import type { Ensemble } from '../servers/ensemble.ts'
+import { secrets } from '../servers/secrets.ts'
 
 export type Access = 'plain' | 'tls' | 'sasl'
 

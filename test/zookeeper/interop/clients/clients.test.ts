@@ -4,13 +4,13 @@
  * With VIVARIUM_INTEROP=apache the same tests run against Apache ZooKeeper, to attribute a failure to client or server.
  */
 import { expect } from 'chai'
-import { RunningProgram } from '../../../support/running-program.js'
-import { Ensemble } from '../servers/ensemble.js'
-import { secrets } from '../servers/secrets.js'
-import { type Access, hostsOf, IDENTITIES, jvmFlags } from './access.js'
-import { PROGRAMS } from './programs.js'
-import { ZkCli, zkCliAbsence } from './zk-cli.js'
-import { afterTheKill, beforeTheKill, type Step } from './zk-cli-dialogue.js'
+import { RunningProgram } from '../../../support/running-program.ts'
+import { Ensemble } from '../servers/ensemble.ts'
+import { secrets } from '../servers/secrets.ts'
+import { type Access, hostsOf, IDENTITIES, jvmFlags } from './access.ts'
+import { PROGRAMS } from './programs.ts'
+import { ZkCli, zkCliAbsence } from './zk-cli.ts'
+import { afterTheKill, beforeTheKill, type Step } from './zk-cli-dialogue.ts'
 
 /** Both cases make the same calls. The gate has the kill over a plain connection, and the other case with kazoo. */
 const casesOf = (access: Access, client = 'zkCli') => [

@@ -7,10 +7,10 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.js'
-import { temporaryFolder } from '../../../support/temporary-folders.js'
-import { absence, classPath, PYTHON } from '../services.js'
-import { type Access, jvmFlags } from './access.js'
+import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.ts'
+import { temporaryFolder } from '../../../support/temporary-folders.ts'
+import { absence, classPath, PYTHON } from '../services.ts'
+import { type Access, jvmFlags } from './access.ts'
 
 export interface ClientProgram {
   readonly name: string

@@ -1,5 +1,5 @@
 /** Every command of zkCli, with what it prints against Apache ZooKeeper. `/R` stands for a znode of the test's own. */
-import { type Access, IDENTITIES } from './access.js'
+import { type Access, IDENTITIES } from './access.ts'
 
 export type Step = readonly [command: string, answer: string | RegExp, event?: RegExp]
 

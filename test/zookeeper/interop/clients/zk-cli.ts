@@ -1,7 +1,7 @@
 /** ZooKeeper's shell, zkCli.sh, driven through its standard input. */
 import { existsSync } from 'node:fs'
-import { RunningProgram } from '../../../support/running-program.js'
-import { ZOOKEEPER_JARS } from '../java.js'
+import { RunningProgram } from '../../../support/running-program.ts'
+import { ZOOKEEPER_JARS } from '../java.ts'
 
 const SCRIPT = '/usr/share/zookeeper/bin/zkCli.sh'
 /** Without a terminal there is no prompt. The output of this local command takes its place. */

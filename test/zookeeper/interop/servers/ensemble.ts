@@ -3,12 +3,12 @@
  * Each has a plain port and one for TLS that requires a certificate, and knows the users of secrets.ts.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { freePorts } from '../../../support/free-ports.js'
-import { ApacheServer } from '../../../support/zookeeper/apache-server.js'
-import { word } from '../../../support/zookeeper/wire-client.js'
-import { ZOOKEEPER_JARS } from '../java.js'
-import { secrets } from './secrets.js'
-import { VivariumServer } from './vivarium-server.js'
+import { freePorts } from '../../../support/free-ports.ts'
+import { ApacheServer } from '../../../support/zookeeper/apache-server.ts'
+import { word } from '../../../support/zookeeper/wire-client.ts'
+import { ZOOKEEPER_JARS } from '../java.ts'
+import { secrets } from './secrets.ts'
+import { VivariumServer } from './vivarium-server.ts'
 
 export type Product = 'vivarium' | 'apache'
 type Server = VivariumServer | ApacheServer

@@ -6,8 +6,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Credentials, makeAuthority } from '../../../support/certificates.js'
-import { temporaryFolder } from '../../../support/temporary-folders.js'
+import { type Credentials, makeAuthority } from '../../../support/certificates.ts'
+import { temporaryFolder } from '../../../support/temporary-folders.ts'
 
 let folder: string | undefined
 

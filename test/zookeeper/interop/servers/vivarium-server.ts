@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { builtFile } from '../../../support/built.js'
-import { RunningProgram } from '../../../support/running-program.js'
-import { temporaryFolder } from '../../../support/temporary-folders.js'
+import { builtFile } from '../../../support/built.ts'
+import { RunningProgram } from '../../../support/running-program.ts'
+import { temporaryFolder } from '../../../support/temporary-folders.ts'
 
 export class VivariumServer {
   readonly port: number

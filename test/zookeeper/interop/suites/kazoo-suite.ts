@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { RunningProgram } from '../../../support/running-program.js'
-import { temporaryFolder } from '../../../support/temporary-folders.js'
-import type { Ensemble } from '../servers/ensemble.js'
-import { secrets } from '../servers/secrets.js'
-import { LEFT_OUT_OF_KAZOO } from './left-out.js'
-import type { Outcome, Outcomes, Suite } from './suite.js'
+import { RunningProgram } from '../../../support/running-program.ts'
+import { temporaryFolder } from '../../../support/temporary-folders.ts'
+import type { Ensemble } from '../servers/ensemble.ts'
+import { secrets } from '../servers/secrets.ts'
+import { LEFT_OUT_OF_KAZOO } from './left-out.ts'
+import type { Outcome, Outcomes, Suite } from './suite.ts'
 
 /** `.ci/install kazoo` makes this virtual environment from requirements.txt. */
 const KAZOO_PYTHON = resolve('node_modules/.cache/kazoo/bin/python')

@@ -7,13 +7,13 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { apacheAbsence } from '../../../support/zookeeper/apache-server.js'
-import { Ensemble, type Product, type Settings } from '../servers/ensemble.js'
-import { kazooReadOnlySuite, kazooSuite } from './kazoo-suite.js'
-import { LEFT_OUT_OF_KAZOO, LEFT_OUT_OF_ZOOKEEPER } from './left-out.js'
-import { nodeClientExamples, nodeClientSuite, zookeeperSuites } from './npm-suites.js'
-import { type Outcomes, type Suite, withRetries } from './suite.js'
-import { count, objections, readPage, rowOf } from './verdict.js'
+import { apacheAbsence } from '../../../support/zookeeper/apache-server.ts'
+import { Ensemble, type Product, type Settings } from '../servers/ensemble.ts'
+import { kazooReadOnlySuite, kazooSuite } from './kazoo-suite.ts'
+import { LEFT_OUT_OF_KAZOO, LEFT_OUT_OF_ZOOKEEPER } from './left-out.ts'
+import { nodeClientExamples, nodeClientSuite, zookeeperSuites } from './npm-suites.ts'
+import { type Outcomes, type Suite, withRetries } from './suite.ts'
+import { count, objections, readPage, rowOf } from './verdict.ts'
 
 /** Suites that take turns on one ensemble of each product. Groups run at the same time, as the tests mostly wait. */
 const GROUPS: readonly { settings: Settings; suites: readonly Suite[] }[] = [

@@ -4,12 +4,12 @@
  */
 import { cpSync, symlinkSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.js'
-import { RunningProgram } from '../../../support/running-program.js'
-import { temporaryFolder } from '../../../support/temporary-folders.js'
-import type { Ensemble } from '../servers/ensemble.js'
-import { LEFT_OUT_OF_ZOOKEEPER } from './left-out.js'
-import type { Outcomes, Suite } from './suite.js'
+import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.ts'
+import { RunningProgram } from '../../../support/running-program.ts'
+import { temporaryFolder } from '../../../support/temporary-folders.ts'
+import type { Ensemble } from '../servers/ensemble.ts'
+import { LEFT_OUT_OF_ZOOKEEPER } from './left-out.ts'
+import type { Outcomes, Suite } from './suite.ts'
 
 export const zookeeperSuites: readonly Suite[] = ['integration', 'unit'].map(kind => ({
   name: `zookeeper, ${kind}`,

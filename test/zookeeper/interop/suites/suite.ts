@@ -1,5 +1,5 @@
 /** The tests that a client ships, and their run against an ensemble. */
-import type { Ensemble } from '../servers/ensemble.js'
+import type { Ensemble } from '../servers/ensemble.ts'
 
 export interface Outcome {
   readonly status: 'passed' | 'failed' | 'skipped'

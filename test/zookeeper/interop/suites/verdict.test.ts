@@ -1,7 +1,7 @@
 /** Which outcomes of a client's own tests fail the run of main.ts, and which do not. */
 import { expect } from 'chai'
-import { type Outcome, type Outcomes, withRetries } from './suite.js'
-import { objections, readPage } from './verdict.js'
+import { type Outcome, type Outcomes, withRetries } from './suite.ts'
+import { objections, readPage } from './verdict.ts'
 
 const page = readPage('| kazoo | 2 | 1 | 2 |\n\n| `b` | `Disabled` | passed | There is no reconfig. |')
 const passed: Outcome = { status: 'passed', detail: '' }

@@ -4,8 +4,8 @@
  * - The counts are those of the page, so a test that silently stops running is noticed.
  * - A failure against Apache ZooKeeper alone says nothing about vivarium. It is printed, and counts as passed here.
  */
-import type { Product } from '../servers/ensemble.js'
-import type { Outcome, Outcomes } from './suite.js'
+import type { Product } from '../servers/ensemble.ts'
+import type { Outcome, Outcomes } from './suite.ts'
 
 export interface Page {
   /** By suite: its tests, those that pass against vivarium, and those that pass against Apache ZooKeeper. */

@@ -3,18 +3,18 @@ import { appendFileSync, promises, statSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type CleaningRun, Compactor } from '../../../../../lib/storage/level/leveldb/compactor.js'
+import { type CleaningRun, Compactor } from '../../../../../lib/storage/level/leveldb/compactor.ts'
 import {
   clearSlowly,
   type Database,
   openDatabase,
   putSynced,
-} from '../../../../../lib/storage/level/leveldb/database.js'
-import { allGroups, groupKey } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
-import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.js'
-import { watchCleaning } from '../../../../support/peers/cleaning.js'
-import { testFolder } from '../../../../support/temporary-folders.js'
+} from '../../../../../lib/storage/level/leveldb/database.ts'
+import { allGroups, groupKey } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { Level } from '../../../../../lib/storage/level/leveldb/native-level.ts'
+import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.ts'
+import { watchCleaning } from '../../../../support/peers/cleaning.ts'
+import { testFolder } from '../../../../support/temporary-folders.ts'
 
 const MIB = 2 ** 20
 

@@ -7,13 +7,13 @@
  */
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
-import type { Storage } from '../../../../../lib/index.js'
-import { decodeGroup } from '../../../../../lib/model/codec/record.js'
-import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
-import type { ReplicaChanges } from '../../../../../lib/storage/index.js'
-import { groupKey } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, flipped, watchingWrites } from '../../../../support/peers/data-dir.js'
+import type { Storage } from '../../../../../lib/index.ts'
+import { decodeGroup } from '../../../../../lib/model/codec/record.ts'
+import { ZERO, zxid } from '../../../../../lib/model/zxid.ts'
+import type { ReplicaChanges } from '../../../../../lib/storage/index.ts'
+import { groupKey } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, flipped, watchingWrites } from '../../../../support/peers/data-dir.ts'
 
 /** More znodes than one slice of a checkpoint holds, so that it needs the journal. */
 const NODES = 600

@@ -5,13 +5,13 @@
  */
 import { readdirSync } from 'node:fs'
 import { expect } from 'chai'
-import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
-import type { Recovered } from '../../../../../lib/storage/index.js'
-import type { LevelStorage } from '../../../../../lib/storage/level/level-storage.js'
-import { LABEL_KEY } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir } from '../../../../support/peers/data-dir.js'
-import { beforeEachChange } from './each-change.js'
+import { ZERO, zxid } from '../../../../../lib/model/zxid.ts'
+import type { Recovered } from '../../../../../lib/storage/index.ts'
+import type { LevelStorage } from '../../../../../lib/storage/level/level-storage.ts'
+import { LABEL_KEY } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir } from '../../../../support/peers/data-dir.ts'
+import { beforeEachChange } from './each-change.ts'
 
 const EPOCHS = { accepted: 5, current: 4 }
 type Row = 'no trace of a repair' | 'damaged/ without its ready' | 'damaged/ with its ready' | 'discarded/'

@@ -1,12 +1,12 @@
 /** Tests each row of the table in level-components.ts with two databases that a crash or a lost write could leave. */
 import { cp, rm } from 'node:fs/promises'
 import { expect } from 'chai'
-import type { Storage } from '../../../../../lib/index.js'
-import { encodeZnode } from '../../../../../lib/model/codec/tree-codec.js'
-import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
-import type { Recovered } from '../../../../../lib/storage/index.js'
-import { journalKey, nodeKey } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { encodeTreeEntry } from '../../../../../lib/storage/level/tree/tree-entry.js'
+import type { Storage } from '../../../../../lib/index.ts'
+import { encodeZnode } from '../../../../../lib/model/codec/tree-codec.ts'
+import { ZERO, zxid } from '../../../../../lib/model/zxid.ts'
+import type { Recovered } from '../../../../../lib/storage/index.ts'
+import { journalKey, nodeKey } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { encodeTreeEntry } from '../../../../../lib/storage/level/tree/tree-entry.ts'
 import {
   changes,
   codeOf,
@@ -14,8 +14,8 @@ import {
   proposals,
   sessionRecord,
   znode,
-} from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.js'
+} from '../../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.ts'
 
 const COUNT = 2600
 

@@ -4,8 +4,8 @@ import {
   openDatabase,
   putSynced,
   writeBatch,
-} from '../../../../../lib/storage/level/leveldb/database.js'
-import { DataDir } from '../../../../support/peers/data-dir.js'
+} from '../../../../../lib/storage/level/leveldb/database.ts'
+import { DataDir } from '../../../../support/peers/data-dir.ts'
 
 describe('a database', () => {
   let data: DataDir

@@ -1,7 +1,7 @@
 /** Stops a store before each change of its directory, so that a test can copy what a killed process would leave. */
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { type Pass, watchingWrites } from '../../../../support/peers/data-dir.js'
+import { type Pass, watchingWrites } from '../../../../support/peers/data-dir.ts'
 
 const CALLS = ['mkdir', 'rename', 'rm', 'unlink', 'open', 'writeFile', 'link', 'copyFile'] as const
 

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readlinkSync } from 'node:fs'
 import { expect } from 'chai'
-import { Peer, text } from '../../../../../lib/index.js'
-import { testFolder } from '../../../../support/temporary-folders.js'
+import { Peer, text } from '../../../../../lib/index.ts'
+import { testFolder } from '../../../../support/temporary-folders.ts'
 
 const ENTRY = new URL('../../../../../dist/lib/index.js', import.meta.url).href
 /** Its child reads the test's pipe, so it ends with the test. */

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { history } from '../../../../../lib/testing/compliance/storage-values.js'
-import { bundled } from '../../../../support/children.js'
-import { DataDir } from '../../../../support/peers/data-dir.js'
+import { history } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { bundled } from '../../../../support/children.ts'
+import { DataDir } from '../../../../support/peers/data-dir.ts'
 
 const writer = fileURLToPath(new URL('./killed-writer.ts', import.meta.url))
 

@@ -2,10 +2,10 @@
  * A process that a test kills. It appends, truncates, writes checkpoints and saves epochs without end, and reports what
  * is durable. Every znode of a checkpoint has the counter of the checkpoint's zxid as its version. Run by kill.test.ts.
  */
-import type { PeerId } from '../../../../../lib/index.js'
-import { compareZxid, zxid } from '../../../../../lib/model/zxid.js'
-import { LevelStorage } from '../../../../../lib/storage/level/level-storage.js'
-import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.js'
+import type { PeerId } from '../../../../../lib/index.ts'
+import { compareZxid, zxid } from '../../../../../lib/model/zxid.ts'
+import { LevelStorage } from '../../../../../lib/storage/level/level-storage.ts'
+import { changes, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.ts'
 
 const storage = new LevelStorage({
   dataDir: process.argv[2]!,

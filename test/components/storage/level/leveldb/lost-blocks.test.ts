@@ -4,11 +4,11 @@
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
-import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
-import { checkTables } from '../../../../../lib/storage/level/leveldb/table-check.js'
-import { changes, history, plain, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.js'
-import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
-import { DataDir, flipped } from '../../../../support/peers/data-dir.js'
+import { ZERO, zxid } from '../../../../../lib/model/zxid.ts'
+import { checkTables } from '../../../../../lib/storage/level/leveldb/table-check.ts'
+import { changes, history, plain, proposals, znode } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { SeededRandom } from '../../../../../lib/testing/seeded-random.ts'
+import { DataDir, flipped } from '../../../../support/peers/data-dir.ts'
 
 const ENTRIES = 200
 const CHECKPOINT = 150

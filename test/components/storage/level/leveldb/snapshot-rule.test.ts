@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type Database, openDatabase, putSynced } from '../../../../../lib/storage/level/leveldb/database.js'
-import { allKeys } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
-import { FrozenRange } from '../../../../../lib/storage/level/leveldb/sliced-reads.js'
-import { testFolder } from '../../../../support/temporary-folders.js'
+import { type Database, openDatabase, putSynced } from '../../../../../lib/storage/level/leveldb/database.ts'
+import { allKeys } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { Level } from '../../../../../lib/storage/level/leveldb/native-level.ts'
+import { FrozenRange } from '../../../../../lib/storage/level/leveldb/sliced-reads.ts'
+import { testFolder } from '../../../../support/temporary-folders.ts'
 
 const KEY = Buffer.from('key')
 const BYTES = 100_000

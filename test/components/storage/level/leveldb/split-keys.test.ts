@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { expect } from 'chai'
-import type { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
-import { DataDir, watchingWrites } from '../../../../support/peers/data-dir.js'
+import type { Level } from '../../../../../lib/storage/level/leveldb/native-level.ts'
+import { DataDir, watchingWrites } from '../../../../support/peers/data-dir.ts'
 
 const [BEFORE, KEY, AFTER] = [Buffer.from('a'), Buffer.from('k'), Buffer.from('z')]
 

@@ -1,11 +1,11 @@
 /** D1: damage before the checkpoint only shortens the log. After the checkpoint it is reported as damage. */
 import { expect } from 'chai'
-import { encodeGroup } from '../../../../../lib/model/codec/record.js'
-import { ZERO, zxid } from '../../../../../lib/model/zxid.js'
-import type { LostHistory, Zxid } from '../../../../../lib/storage/index.js'
-import { groupKey } from '../../../../../lib/storage/level/leveldb/keys.js'
-import { changes, codeOf, history, plain, proposals } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.js'
+import { encodeGroup } from '../../../../../lib/model/codec/record.ts'
+import { ZERO, zxid } from '../../../../../lib/model/zxid.ts'
+import type { LostHistory, Zxid } from '../../../../../lib/storage/index.ts'
+import { groupKey } from '../../../../../lib/storage/level/leveldb/keys.ts'
+import { changes, codeOf, history, plain, proposals } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, damagingReads, flipped, watchingWrites } from '../../../../support/peers/data-dir.ts'
 
 const all = proposals(ZERO, 1, 12)
 const groups = [all.slice(0, 4), all.slice(4, 8), all.slice(8)]

@@ -3,12 +3,12 @@ import { cp, mkdir, readdir, rm, symlink } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { expect } from 'chai'
 import { Level } from 'level'
-import { ZERO } from '../../../../../lib/model/zxid.js'
-import { type Operation, openDatabase, writeBatch } from '../../../../../lib/storage/level/leveldb/database.js'
-import { BACKUP } from '../../../../../lib/storage/level/leveldb/write-ahead-backup.js'
-import { codeOf, proposals } from '../../../../../lib/testing/compliance/storage-values.js'
-import { DataDir, type Pass } from '../../../../support/peers/data-dir.js'
-import { beforeEachChange } from './each-change.js'
+import { ZERO } from '../../../../../lib/model/zxid.ts'
+import { type Operation, openDatabase, writeBatch } from '../../../../../lib/storage/level/leveldb/database.ts'
+import { BACKUP } from '../../../../../lib/storage/level/leveldb/write-ahead-backup.ts'
+import { codeOf, proposals } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { DataDir, type Pass } from '../../../../support/peers/data-dir.ts'
+import { beforeEachChange } from './each-change.ts'
 
 /** Runs `before` whenever LevelDB is about to open a database, and `after` when it has. */
 async function aroundOpen<T>(

@@ -1,11 +1,11 @@
 import { readdir, rm } from 'node:fs/promises'
 import { expect } from 'chai'
-import { memoryBytesOf } from '../../../../../lib/storage/level/leveldb/database.js'
-import { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
-import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.js'
-import { codeOf } from '../../../../../lib/testing/compliance/storage-values.js'
-import { FaultRandom } from '../../../../faults/fault-random.js'
-import { testFolder } from '../../../../support/temporary-folders.js'
+import { memoryBytesOf } from '../../../../../lib/storage/level/leveldb/database.ts'
+import { Level } from '../../../../../lib/storage/level/leveldb/native-level.ts'
+import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.ts'
+import { codeOf } from '../../../../../lib/testing/compliance/storage-values.ts'
+import { FaultRandom } from '../../../../faults/fault-random.ts'
+import { testFolder } from '../../../../support/temporary-folders.ts'
 
 describe('names of write-ahead files', () => {
   let directory: string

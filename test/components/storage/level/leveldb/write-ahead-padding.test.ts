@@ -5,14 +5,14 @@ import {
   openDatabase,
   putSynced,
   writeBatch,
-} from '../../../../../lib/storage/level/leveldb/database.js'
-import { writeAheadFilesOf } from '../../../../../lib/storage/level/leveldb/write-ahead-backup.js'
+} from '../../../../../lib/storage/level/leveldb/database.ts'
+import { writeAheadFilesOf } from '../../../../../lib/storage/level/leveldb/write-ahead-backup.ts'
 import {
   PADDED_ENTRY_BYTES_MAX,
   PADDING_BYTES,
   WriteAheadPadding,
-} from '../../../../../lib/storage/level/leveldb/write-ahead-padding.js'
-import { DataDir } from '../../../../support/peers/data-dir.js'
+} from '../../../../../lib/storage/level/leveldb/write-ahead-padding.ts'
+import { DataDir } from '../../../../support/peers/data-dir.ts'
 
 describe('the padding of a write-ahead file', () => {
   let data: DataDir

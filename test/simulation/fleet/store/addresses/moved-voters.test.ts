@@ -1,16 +1,16 @@
 /** Voters with disks that are killed, and return at new addresses. */
 import { expect } from 'chai'
-import { decodeRecord, encodeRecord } from '../../../../../lib/fleet/store/record.js'
-import { bootstrapIdField } from '../../../../../lib/model/members/lineage.js'
-import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
-import { NEVER_ABORTS } from '../../../../../lib/platform/waits.js'
-import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'
-import { VirtualClock } from '../../../../support/virtual-clock.js'
-import { type Instance, SECRET } from '../instance.js'
-import type { Setting } from '../setting.js'
-import { storeRun } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, RECORD, storeFaults } from '../virtual-store.js'
+import { decodeRecord, encodeRecord } from '../../../../../lib/fleet/store/record.ts'
+import { bootstrapIdField } from '../../../../../lib/model/members/lineage.ts'
+import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.ts'
+import { NEVER_ABORTS } from '../../../../../lib/platform/waits.ts'
+import { EncryptedStore } from '../../../../../lib/store/encrypted-store.ts'
+import { VirtualClock } from '../../../../support/virtual-clock.ts'
+import { type Instance, SECRET } from '../instance.ts'
+import type { Setting } from '../setting.ts'
+import { storeRun } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, RECORD, storeFaults } from '../virtual-store.ts'
 
 function story(name: string, setting: Partial<Setting>, play: (fleet: StoredFleet) => Promise<void>): void {
   it(name, async () => {

@@ -1,11 +1,11 @@
 /** A member of `start()` whose machine loses the address that it has chosen. */
 import { expect } from 'chai'
-import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
-import { probe } from '../../../../../lib/monitoring/health-handler.js'
-import type { Instance } from '../instance.js'
-import { storeRun } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.ts'
+import { probe } from '../../../../../lib/monitoring/health-handler.ts'
+import type { Instance } from '../instance.ts'
+import { storeRun } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
 
 function story(name: string, play: (fleet: StoredFleet) => Promise<void>): void {
   it(name, async () => {

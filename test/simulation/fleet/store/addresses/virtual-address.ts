@@ -1,6 +1,6 @@
-import type { PeerId } from '../../../../../lib/model/ids.js'
-import type { MovableAddress } from '../../../../../lib/start/own-network.js'
-import type { VirtualPeer } from '../../../../../lib/testing/virtual/virtual-peer.js'
+import type { PeerId } from '../../../../../lib/model/ids.ts'
+import type { MovableAddress } from '../../../../../lib/start/own-network.ts'
+import type { VirtualPeer } from '../../../../../lib/testing/virtual/virtual-peer.ts'
 
 /** The address that a process has chosen. A story takes it away, and gives the machine another. */
 export class VirtualAddress implements MovableAddress {

@@ -1,10 +1,10 @@
 /** The backups of a fleet, for a check that must not change the run. */
-import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
-import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'
-import { StoredBackups } from '../../../../../lib/store/stored-backups.js'
-import { VirtualClock } from '../../../../support/virtual-clock.js'
-import { SECRET } from '../instance.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.ts'
+import { EncryptedStore } from '../../../../../lib/store/encrypted-store.ts'
+import { StoredBackups } from '../../../../../lib/store/stored-backups.ts'
+import { VirtualClock } from '../../../../support/virtual-clock.ts'
+import { SECRET } from '../instance.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 /** Reads the store as it is now, in no time. */
 export function backupsNow(fleet: StoredFleet): StoredBackups {

@@ -1,13 +1,13 @@
 /** No ensemble expires a session on which a process that runs may still rely, whether it holds a lock or not (S16). */
-import { internalsOf } from '../../../../../lib/client/session/client-internals.js'
-import type { Effect } from '../../../../../lib/core/effect.js'
-import type { SteppedCore } from '../../../../../lib/host/stepped-core.js'
-import { type PeerId, sessionIdToBigint } from '../../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../../lib/model/messages/txn.js'
-import { isAtMost } from '../../../../../lib/model/zxid.js'
-import type { PeerObserver } from '../../../../../lib/testing/virtual/virtual-peer.js'
-import type { Verdict } from '../../../host/checkers/verdict.js'
-import type { Instance } from '../instance.js'
+import { internalsOf } from '../../../../../lib/client/session/client-internals.ts'
+import type { Effect } from '../../../../../lib/core/effect.ts'
+import type { SteppedCore } from '../../../../../lib/host/stepped-core.ts'
+import { type PeerId, sessionIdToBigint } from '../../../../../lib/model/ids.ts'
+import type { Proposal } from '../../../../../lib/model/messages/txn.ts'
+import { isAtMost } from '../../../../../lib/model/zxid.ts'
+import type { PeerObserver } from '../../../../../lib/testing/virtual/virtual-peer.ts'
+import type { Verdict } from '../../../host/checkers/verdict.ts'
+import type { Instance } from '../instance.ts'
 
 /** A client that closes its own session has a cxid. */
 const isExpiry = ({ txn, cxid }: Proposal) => txn.kind === 'closeSession' && cxid === 0

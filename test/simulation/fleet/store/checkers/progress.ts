@@ -2,12 +2,12 @@
  * Those who do not have a fault make progress while it lasts. A story begins the fault, and names them.
  * Each of them must complete each task in every round, so one success before the fault takes hold is not enough.
  */
-import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
-import type { Client } from '../../../../../lib/client/client.js'
-import { ZooKeeperError } from '../../../../../lib/model/errors.js'
-import { Lock } from '../../../../../lib/recipes/index.js'
-import type { Instance } from '../instance.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.ts'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { ZooKeeperError } from '../../../../../lib/model/errors.ts'
+import { Lock } from '../../../../../lib/recipes/index.ts'
+import type { Instance } from '../instance.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 const LOCK = '/progress'
 const ROUNDS = 3

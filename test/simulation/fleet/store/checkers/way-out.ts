@@ -1,7 +1,7 @@
 /** A full store has a way out: each member says `store-full`, and deletes alone let writes go on. */
-import { hasCode } from '../../../../../lib/model/errors.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { makesProgress } from './progress.js'
+import { hasCode } from '../../../../../lib/model/errors.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { makesProgress } from './progress.ts'
 
 /** Longer than a base's back-off. */
 export const STALL = { timeout: 8000 }

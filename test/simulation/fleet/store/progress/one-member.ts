@@ -1,11 +1,11 @@
 /** One member has lost the store, and the others have it. An outage for all must not pass for that. */
-import { makesProgress } from '../checkers/progress.js'
-import { playPartialFault } from '../random/partial-faults.js'
-import { beginIdle } from '../services/service-story.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { type StoreFault, storeFaults } from '../virtual-store.js'
-import type { ProgressStory } from './progress-story.js'
-import { limited, objects } from './store-faults.js'
+import { makesProgress } from '../checkers/progress.ts'
+import { playPartialFault } from '../random/partial-faults.ts'
+import { beginIdle } from '../services/service-story.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { type StoreFault, storeFaults } from '../virtual-store.ts'
+import type { ProgressStory } from './progress-story.ts'
+import { limited, objects } from './store-faults.ts'
 
 const CHECK = 'lib/fleet/store/outages/outage-check.ts'
 const TEST = 'lib/fleet/store/outages/access-test.ts'

@@ -1,5 +1,5 @@
-import type { SourceChange } from '../../../store-rules/source-mutant.js'
-import type { Story } from '../store-run.js'
+import type { SourceChange } from '../../../store-rules/source-mutant.ts'
+import type { Story } from '../store-run.ts'
 
 /** A story in which one fault lasts, and those who do not have it make progress (checkers/progress.ts). */
 export interface ProgressStory extends Story {

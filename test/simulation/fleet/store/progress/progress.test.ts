@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { progressStories, violationOf } from './stories.js'
+import { progressStories, violationOf } from './stories.ts'
 
 describe('a simulated fleet with one fault that lasts', function () {
   this.timeout(120_000)

@@ -1,11 +1,11 @@
 /** What is confirmed can be restored, a loss is logged, and a token is needed only where it works. */
-import { noise } from '../../../../unit/store/stores.js'
-import { makesProgress } from '../checkers/progress.js'
-import type { Instance } from '../instance.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.js'
-import { beginSmall, partsOf, put, restarts } from './full-store.js'
-import type { ProgressStory } from './progress-story.js'
+import { noise } from '../../../../unit/store/stores.ts'
+import { makesProgress } from '../checkers/progress.ts'
+import type { Instance } from '../instance.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.ts'
+import { beginSmall, partsOf, put, restarts } from './full-store.ts'
+import type { ProgressStory } from './progress-story.ts'
 
 const ROW = 'A43'
 const KEEPER = 'lib/fleet/store/backup-keeper.ts'

@@ -1,5 +1,5 @@
 /** A store that fails for one object or one kind of request. `StoredFleet.failStore` limits a fault to one member. */
-import { type Call, NEVER, type StoreFault, type VirtualStore } from '../virtual-store.js'
+import { type Call, NEVER, type StoreFault, type VirtualStore } from '../virtual-store.ts'
 
 /** The names of the objects in a store. */
 export const objects = {

@@ -1,11 +1,11 @@
 /** All stories of one fault that lasts. A mutant runs in a copy of this module. */
-import { type StoreResult, storeRun } from '../store-run.js'
-import { fullStoreStories } from './full-store.js'
-import { nodeStories } from './nodes.js'
-import { oneMemberStories } from './one-member.js'
-import { restorableStories } from './restorable.js'
-import { wayOutStories } from './way-out.js'
-import { workerStories } from './workers.js'
+import { type StoreResult, storeRun } from '../store-run.ts'
+import { fullStoreStories } from './full-store.ts'
+import { nodeStories } from './nodes.ts'
+import { oneMemberStories } from './one-member.ts'
+import { restorableStories } from './restorable.ts'
+import { wayOutStories } from './way-out.ts'
+import { workerStories } from './workers.ts'
 
 export const progressStories = [
   ...oneMemberStories,

@@ -1,10 +1,10 @@
 /** The leader's changes leave the room of the next base, so deletes lead out of a full store. */
-import { op } from '../../../../../lib/index.js'
-import { deletesLeadOut, isStored, STALL } from '../checkers/way-out.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { beginSmall, restarts } from './full-store.js'
-import type { ProgressStory } from './progress-story.js'
-import { quota } from './store-faults.js'
+import { op } from '../../../../../lib/index.ts'
+import { deletesLeadOut, isStored, STALL } from '../checkers/way-out.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { beginSmall, restarts } from './full-store.ts'
+import type { ProgressStory } from './progress-story.ts'
+import { quota } from './store-faults.ts'
 
 const ROW = 'A42'
 const UNSTORED = 'lib/host/durability/unstored-writes.ts'

@@ -1,7 +1,7 @@
 /** The members of some random stories differ in their options. No value lengthens a wait that the checkers limit. */
-import type { PeerOptions } from '../../../../../lib/host/options/peer-options.js'
-import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
-import type { Setting } from '../setting.js'
+import type { PeerOptions } from '../../../../../lib/host/options/peer-options.ts'
+import { SeededRandom } from '../../../../../lib/testing/seeded-random.ts'
+import type { Setting } from '../setting.ts'
 
 /** It has its own stream of random numbers, so a seed keeps its events with and without it. */
 export function differentOptionsOf(seed: number, { storeLeaseMs }: Pick<Setting, 'storeLeaseMs'>): Partial<Setting> {

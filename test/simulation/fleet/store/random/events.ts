@@ -1,9 +1,9 @@
 /** What happens in a random story. The faults overlap: a freeze, a cut and a fault of the store last until a `heal`. */
-import type { Instance } from '../instance.js'
-import { cuts, type StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, storeFaults } from '../virtual-store.js'
-import { lastingFaults } from './lasting-faults.js'
-import { recover } from './operator.js'
+import type { Instance } from '../instance.ts'
+import { cuts, type StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, storeFaults } from '../virtual-store.ts'
+import { lastingFaults } from './lasting-faults.ts'
+import { recover } from './operator.ts'
 
 const SIZE_MAX = 5
 

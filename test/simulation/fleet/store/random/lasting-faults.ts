@@ -1,9 +1,9 @@
 /** Single faults of a fleet that has settled. Each checks that the fleet works for as long as the fault lasts. */
-import { VirtualNetwork } from '../../../../../lib/testing/virtual/virtual-network.js'
-import type { Instance } from '../instance.js'
-import { cuts, SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
-import { recover } from './operator.js'
+import { VirtualNetwork } from '../../../../../lib/testing/virtual/virtual-network.ts'
+import type { Instance } from '../instance.ts'
+import { cuts, SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { recover } from './operator.ts'
 
 const PROGRESS_MS = 15_000
 

@@ -1,8 +1,8 @@
 /** Runs the trials of recipes through each kind of lossy restore. It is also the entry of their mutants. */
-import { type StoreResult, type Story, storeRun } from '../store-run.js'
-import { promises } from '../stories/promises.js'
-import { storeFaults } from '../virtual-store.js'
-import { recipes } from '../workloads.js'
+import { type StoreResult, type Story, storeRun } from '../store-run.ts'
+import { promises } from '../stories/promises.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { recipes } from '../workloads.ts'
 
 const BUSY_MS = 1000
 

@@ -2,14 +2,14 @@
  * A random story on several hosts may have nodes. It then ends with the loss of one, in a calm fleet.
  * Before that, the store may fail for that node, or refuse the deletes of all.
  */
-import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
-import { makesProgress } from '../checkers/progress.js'
-import { limited } from '../progress/store-faults.js'
-import type { Setting } from '../setting.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
-import { readyForLoss } from './lasting-faults.js'
-import { anyOutage } from './partial-faults.js'
+import { SeededRandom } from '../../../../../lib/testing/seeded-random.ts'
+import { makesProgress } from '../checkers/progress.ts'
+import { limited } from '../progress/store-faults.ts'
+import type { Setting } from '../setting.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { readyForLoss } from './lasting-faults.ts'
+import { anyOutage } from './partial-faults.ts'
 
 /** After a failure of the store, three members vote for 10 s more. */
 const SPREAD_MS = 15_000

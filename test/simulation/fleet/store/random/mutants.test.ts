@@ -3,8 +3,8 @@
  * A seed fixes a story's setting and events, but any change of the code moves their timing. So each has spare seeds.
  */
 import { expect } from 'chai'
-import { importMutant, type SourceChange } from '../../../store-rules/source-mutant.js'
-import { runSeed } from './run-seed.js'
+import { importMutant, type SourceChange } from '../../../store-rules/source-mutant.ts'
+import { runSeed } from './run-seed.ts'
 
 interface Mutant {
   readonly name: string

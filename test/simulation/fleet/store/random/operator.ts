@@ -1,5 +1,5 @@
 /** Ends the faults of a random story, and does only what the manual asks of an operator. */
-import type { StoredFleet } from '../stored-fleet.js'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 const ALARM_MS = 90_000
 /** A program that exits may take the quorum with it after the faults have ended. */

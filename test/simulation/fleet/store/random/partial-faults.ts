@@ -1,12 +1,12 @@
 /** Faults of one member, one object or one kind of request. A random story may end with one, in a calm fleet. */
-import type { Client } from '../../../../../lib/client/client.js'
-import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
-import { makesProgress } from '../checkers/progress.js'
-import { limited, objects, quota } from '../progress/store-faults.js'
-import { StoreClient } from '../services/store-client.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { type StoreFault, storeFaults } from '../virtual-store.js'
-import { readyForLoss } from './lasting-faults.js'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { SeededRandom } from '../../../../../lib/testing/seeded-random.ts'
+import { makesProgress } from '../checkers/progress.ts'
+import { limited, objects, quota } from '../progress/store-faults.ts'
+import { StoreClient } from '../services/store-client.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { type StoreFault, storeFaults } from '../virtual-store.ts'
+import { readyForLoss } from './lasting-faults.ts'
 
 const outageOf = ({ random }: StoredFleet): StoreFault => random.pick([storeFaults.refusing, storeFaults.down])
 

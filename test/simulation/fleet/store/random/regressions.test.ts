@@ -1,6 +1,6 @@
 /** Seeds in which the campaign has found a fault of the simulation itself. */
 import { expect } from 'chai'
-import { runSeed } from './run-seed.js'
+import { runSeed } from './run-seed.ts'
 
 describe('a deployed fleet', function () {
   this.timeout(300_000)

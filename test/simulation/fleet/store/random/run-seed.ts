@@ -1,7 +1,7 @@
 /** The random story of a seed, as the campaign and the mutants run it. */
-import type { Trace } from '../../platform.js'
-import { randomStory } from '../random-story.js'
-import { type StoreResult, storeRun } from '../store-run.js'
+import type { Trace } from '../../platform.ts'
+import { randomStory } from '../random-story.ts'
+import { type StoreResult, storeRun } from '../store-run.ts'
 
 export function runSeed(
   seed: number,

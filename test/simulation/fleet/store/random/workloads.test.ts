@@ -1,9 +1,9 @@
 /** The checkers of the campaign find its mutants in a deployed fleet too, and still do after both kinds of restore. */
 import { expect } from 'chai'
-import { hostMutants } from '../../../host/mutants/host-mutants.js'
-import { recipeMutants } from '../../../recipes/recipe-mutants.js'
-import { type Story, storeRun } from '../store-run.js'
-import { calls, recipes } from '../workloads.js'
+import { hostMutants } from '../../../host/mutants/host-mutants.ts'
+import { recipeMutants } from '../../../recipes/recipe-mutants.ts'
+import { type Story, storeRun } from '../store-run.ts'
+import { calls, recipes } from '../workloads.ts'
 
 const SEEDS_MAX = 6
 

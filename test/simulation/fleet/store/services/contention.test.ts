@@ -1,9 +1,9 @@
 /** L19 for clients of the store, whose ephemeral znodes would wait for a write of the record. */
 import { expect } from 'chai'
-import { json } from '../../../../../lib/client/values/codec.js'
-import { type Story, storeRun } from '../store-run.js'
-import { storeFaults } from '../virtual-store.js'
-import { StoreClient } from './store-client.js'
+import { json } from '../../../../../lib/client/values/codec.ts'
+import { type Story, storeRun } from '../store-run.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { StoreClient } from './store-client.ts'
 
 const story: Story = {
   name: 'L19: clients of the store get their turns beside the leader, also while the store is down',

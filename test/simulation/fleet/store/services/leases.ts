@@ -1,11 +1,11 @@
 /** The leases of clients that find the fleet in its store. Each story has the mutants that it must catch. */
-import type { Lease } from '../../../../../lib/recipes/index.js'
-import { RuleRun } from '../../../store-rules/rule-test.js'
-import type { Instance } from '../instance.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.js'
-import { beginIdle, type ServiceStory } from './service-story.js'
-import { StoreClient } from './store-client.js'
+import type { Lease } from '../../../../../lib/recipes/index.ts'
+import { RuleRun } from '../../../store-rules/rule-test.ts'
+import type { Instance } from '../instance.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.ts'
+import { beginIdle, type ServiceStory } from './service-story.ts'
+import { StoreClient } from './store-client.ts'
 
 const SESSIONS = 'lib/fleet/store/sessions/outside-sessions.ts'
 export const SESSION_MS = 20_000

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { importMutant } from '../../../store-rules/source-mutant.js'
-import * as real from './stories.js'
+import { importMutant } from '../../../store-rules/source-mutant.ts'
+import * as real from './stories.ts'
 
 const ENTRY = 'test/simulation/fleet/store/services/stories.ts'
 

@@ -1,8 +1,8 @@
 /** What the stories of a fleet of several services share. */
-import type { SourceChange } from '../../../store-rules/source-mutant.js'
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import type { SourceChange } from '../../../store-rules/source-mutant.ts'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 export interface ServiceStory extends Story {
   /** Each of these changes alone must fail it. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { serviceStories, violationOf } from './stories.js'
+import { serviceStories, violationOf } from './stories.ts'
 
 describe('a simulated fleet of several services', function () {
   this.timeout(120_000)

@@ -1,7 +1,7 @@
 /** All stories of a fleet of several services. A mutant runs in a copy of this module. */
-import { type StoreResult, storeRun } from '../store-run.js'
-import { leaseStories } from './leases.js'
-import { voteStories } from './votes.js'
+import { type StoreResult, storeRun } from '../store-run.ts'
+import { leaseStories } from './leases.ts'
+import { voteStories } from './votes.ts'
 
 export const serviceStories = [...leaseStories, ...voteStories]
 

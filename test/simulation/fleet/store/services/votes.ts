@@ -1,6 +1,6 @@
 /** Who votes in a fleet of several services. Each story has the mutants that it must catch. */
-import type { StoredFleet } from '../stored-fleet.js'
-import { beginIdle, type ServiceStory } from './service-story.js'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { beginIdle, type ServiceStory } from './service-story.ts'
 
 const RULES = 'lib/host/members/rules.ts'
 const LOOPS = 'lib/host/members/crash-loops.ts'

@@ -1,14 +1,14 @@
 /** Many calls at once share their waits for the store, and none ends before the store has it (A20). */
 import { expect } from 'chai'
-import type { Client } from '../../../../../lib/client/client.js'
-import { json, sharedMap } from '../../../../../lib/index.js'
-import { Counter, Latch, Topic } from '../../../../../lib/recipes/index.js'
-import { upTo } from '../../../../support/peers/observations.js'
-import { connectWorker } from '../services/leases.js'
-import { beginIdle } from '../services/service-story.js'
-import { storeRun } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { json, sharedMap } from '../../../../../lib/index.ts'
+import { Counter, Latch, Topic } from '../../../../../lib/recipes/index.ts'
+import { upTo } from '../../../../support/peers/observations.ts'
+import { connectWorker } from '../services/leases.ts'
+import { beginIdle } from '../services/service-story.ts'
+import { storeRun } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
 
 type Play = (fleet: StoredFleet, zk: Client<unknown>) => Promise<void>
 

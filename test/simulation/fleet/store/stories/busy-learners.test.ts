@@ -1,10 +1,10 @@
 /** The messages of confirmed writes at followers, while the leader has a journal. */
 import assert from 'node:assert/strict'
-import { UnstoredWrites } from '../../../../../lib/host/durability/unstored-writes.js'
-import { json } from '../../../../../lib/index.js'
-import { replaceMethod } from '../../../mutants/mutant.js'
-import { storeRun } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import { UnstoredWrites } from '../../../../../lib/host/durability/unstored-writes.ts'
+import { json } from '../../../../../lib/index.ts'
+import { replaceMethod } from '../../../mutants/mutant.ts'
+import { storeRun } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 const setting = { hasJournal: true, storeMs: 1, networkMs: 0.3 }
 const WRITES = 200

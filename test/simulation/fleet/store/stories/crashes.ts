@@ -1,7 +1,7 @@
 /** All voters crash, or most do. kept-writes.ts checks that no more is lost than the backup's delay allows. */
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { nextRecordWrite, storeFaults } from '../virtual-store.js'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { nextRecordWrite, storeFaults } from '../virtual-store.ts'
 
 /** One attempt to join waits 7 s for the silent addresses of the dead voters. */
 const RESTORED_MS = 10_000

@@ -1,10 +1,10 @@
 /** The sessions of a process end with the proof of its end, and with nothing else. */
-import { openClient } from '../../../../../lib/client/client.js'
-import { clientAccess } from '../../../../../lib/host/peer.js'
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { REPORTED_AFTER_MS } from '../virtual-store.js'
+import { openClient } from '../../../../../lib/client/client.ts'
+import { clientAccess } from '../../../../../lib/host/peer.ts'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { REPORTED_AFTER_MS } from '../virtual-store.ts'
 
 const ROW = 'S16'
 const FREE_MS = 1000

@@ -1,7 +1,7 @@
 /** The store is slow, down or refuses, or its record is lost. */
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, NEVER, RECORD, storeFaults } from '../virtual-store.js'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, NEVER, RECORD, storeFaults } from '../virtual-store.ts'
 
 /** An upload takes two calls, so these make the backup late. */
 const faults = { ...storeFaults, slow: () => ({ effectMs: 4000, answerMs: 4500 }) }

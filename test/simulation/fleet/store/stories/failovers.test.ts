@@ -1,9 +1,9 @@
 /** A store that goes back in time under a fleet at work. store-rules/failover-rules.ts has each rule by itself. */
 import { expect } from 'chai'
-import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
-import { type Story, storeRun } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import { SeededRandom } from '../../../../../lib/testing/seeded-random.ts'
+import { type Story, storeRun } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
 
 const { TEST_SEED = '1', TEST_RUNS = '2' } = process.env
 const seeds = Array.from({ length: Number(TEST_RUNS) }, (_, at) => Number(TEST_SEED) + at)

@@ -2,12 +2,12 @@
  * The platform reports the end of voters that run, as after a forced deletion of their pods. Two leaders then serve for
  * a moment. kept-writes.ts checks that the successor has every write that the former leader has confirmed.
  */
-import { json } from '../../../../../lib/index.js'
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, RECORD, type StoreFault, storeFaults } from '../virtual-store.js'
-import { keepWriting } from './journal.js'
+import { json } from '../../../../../lib/index.ts'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, RECORD, type StoreFault, storeFaults } from '../virtual-store.ts'
+import { keepWriting } from './journal.ts'
 
 const slowly: StoreFault = () => ({ effectMs: 40, answerMs: 80 })
 

@@ -1,12 +1,12 @@
 /** Writes pause from the stop of a leader until its successor has stored one. Each call to the store adds to that. */
 import { expect } from 'chai'
-import { decodeRecord } from '../../../../../lib/fleet/store/record.js'
-import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
-import { decrypt } from '../../../../../lib/store/object-cipher.js'
-import { SECRET } from '../instance.js'
-import { storeRun } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { type Call, RECORD } from '../virtual-store.js'
+import { decodeRecord } from '../../../../../lib/fleet/store/record.ts'
+import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.ts'
+import { decrypt } from '../../../../../lib/store/object-cipher.ts'
+import { SECRET } from '../instance.ts'
+import { storeRun } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { type Call, RECORD } from '../virtual-store.ts'
 
 const isComparison = ({ name }: Call) => name.startsWith('nonce')
 const isQuestion = ({ kind }: Call) => kind === 'stateOf'

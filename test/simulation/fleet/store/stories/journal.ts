@@ -1,11 +1,11 @@
 /** The journal of a store in a directory: crashes that tear its frames, and a store without room for it. */
-import { json } from '../../../../../lib/index.js'
-import { partName } from '../../../../../lib/store/backup-index.js'
-import { backupsNow } from '../checkers/backups-now.js'
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { NEVER } from '../virtual-store.js'
+import { json } from '../../../../../lib/index.ts'
+import { partName } from '../../../../../lib/store/backup-index.ts'
+import { backupsNow } from '../checkers/backups-now.ts'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { NEVER } from '../virtual-store.ts'
 
 const setting = { hasJournal: true, storeMs: 2, networkMs: 0.3 }
 /** Each half of such a journal takes about 30 frames. */

@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict'
 import type { Observable } from 'rxjs'
-import type { Client } from '../../../../../lib/client/client.js'
-import { durable } from '../../../../../lib/client/durable.js'
-import type { ChangeRecord } from '../../../../../lib/client/streams/changes.js'
-import { json } from '../../../../../lib/client/values/codec.js'
-import { Topic, type TopicRecord } from '../../../../../lib/recipes/index.js'
-import { StoreClient } from '../services/store-client.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { durable } from '../../../../../lib/client/durable.ts'
+import type { ChangeRecord } from '../../../../../lib/client/streams/changes.ts'
+import { json } from '../../../../../lib/client/values/codec.ts'
+import { Topic, type TopicRecord } from '../../../../../lib/recipes/index.ts'
+import { StoreClient } from '../services/store-client.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
 
 function collect<T>(stream: Observable<T>): T[] {
   const values: T[] = []

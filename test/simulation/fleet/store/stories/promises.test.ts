@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { storeRun } from '../store-run.js'
-import { promises } from './promises.js'
+import { storeRun } from '../store-run.ts'
+import { promises } from './promises.ts'
 
 describe('a fleet whose restore loses writes', function () {
   this.timeout(120_000)

@@ -1,11 +1,11 @@
 /** When a voter counts as ended, and how long its leases may outlive it. */
-import { VirtualProcess } from '../../../../../lib/testing/virtual/virtual-process.js'
-import { ClientMachine } from '../../../channels/client-machine.js'
-import { clientPort } from '../../../channels/client-ports.js'
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import { VirtualProcess } from '../../../../../lib/testing/virtual/virtual-process.ts'
+import { ClientMachine } from '../../../channels/client-machine.ts'
+import { clientPort } from '../../../channels/client-ports.ts'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
 
 /** Longer than any wait before a restoration. */
 const LONG_MS = 100_000

@@ -1,13 +1,13 @@
 /** A write that is repeated after a timeout may find nothing to do. No crash takes that answer back (A20). */
 import assert from 'node:assert/strict'
-import type { Client } from '../../../../../lib/client/client.js'
-import { durable } from '../../../../../lib/client/durable.js'
-import { json, sharedMap } from '../../../../../lib/index.js'
-import { Barrier, Latch } from '../../../../../lib/recipes/index.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
-import { clientAt, crash, type Place } from './waiting-writes.js'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { durable } from '../../../../../lib/client/durable.ts'
+import { json, sharedMap } from '../../../../../lib/index.ts'
+import { Barrier, Latch } from '../../../../../lib/recipes/index.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { clientAt, crash, type Place } from './waiting-writes.ts'
 
 const LIMIT = { timeout: 500 }
 const historyKept = { paths: ['/restoreAt'] }

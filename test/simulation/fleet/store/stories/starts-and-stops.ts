@@ -1,8 +1,8 @@
 /** Fleets that start, grow, shrink, roll out and stop, without a crash. */
-import { addressOf } from '../../../../../lib/testing/virtual/virtual-transport.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, NEVER, nextRecordWrite, RECORD, type StoreFault, storeFaults } from '../virtual-store.js'
+import { addressOf } from '../../../../../lib/testing/virtual/virtual-transport.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, NEVER, nextRecordWrite, RECORD, type StoreFault, storeFaults } from '../virtual-store.ts'
 
 /** All instances find the store empty before the first write takes effect. */
 const slowRecord: StoreFault = call => (isRecordWrite(call) ? { effectMs: 300, answerMs: 320 } : undefined)

@@ -1,8 +1,8 @@
 /** One of two voters fails, and the store breaks the tie. The platform gives no proof, so nothing else can help. */
-import type { Instance } from '../instance.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { NEVER, nextRecordWrite } from '../virtual-store.js'
+import type { Instance } from '../instance.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { NEVER, nextRecordWrite } from '../virtual-store.ts'
 
 const TIE_BREAK_MS = 2000
 const setting = { proof: 'none' } as const

@@ -1,14 +1,14 @@
 /** What uploads cost, and how soon they come. */
 
-import type { Client } from '../../../../../lib/client/client.js'
-import { mergeLayers } from '../../../../../lib/fleet/store/uploads/backup-layers.js'
-import { readBackup } from '../../../../../lib/host/backup/read-backup.js'
-import type { Znode } from '../../../../../lib/model/tree/znode.js'
-import { IdAllocator } from '../../../../../lib/recipes/index.js'
-import { backupsNow } from '../checkers/backups-now.js'
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
-import { type Call, storeFaults } from '../virtual-store.js'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { mergeLayers } from '../../../../../lib/fleet/store/uploads/backup-layers.ts'
+import { readBackup } from '../../../../../lib/host/backup/read-backup.ts'
+import type { Znode } from '../../../../../lib/model/tree/znode.ts'
+import { IdAllocator } from '../../../../../lib/recipes/index.ts'
+import { backupsNow } from '../checkers/backups-now.ts'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
+import { type Call, storeFaults } from '../virtual-store.ts'
 
 const MONTH_SECONDS = 30 * 86_400
 const isPartWrite = ({ kind, name }: Call) => kind === 'write' && name.startsWith('backup-')

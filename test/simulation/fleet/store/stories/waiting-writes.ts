@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { firstValueFrom, of } from 'rxjs'
-import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.js'
-import type { Client } from '../../../../../lib/client/client.js'
-import { json } from '../../../../../lib/client/values/codec.js'
-import { sharedValue, type ZooKeeperError } from '../../../../../lib/index.js'
+import { withoutStoreWait } from '../../../../../lib/client/calls/recipe-calls.ts'
+import type { Client } from '../../../../../lib/client/client.ts'
+import { json } from '../../../../../lib/client/values/codec.ts'
+import { sharedValue, type ZooKeeperError } from '../../../../../lib/index.ts'
 import {
   Barrier,
   Counter,
@@ -19,11 +19,11 @@ import {
   Schedule,
   Semaphore,
   Topic,
-} from '../../../../../lib/recipes/index.js'
-import { StoreClient } from '../services/store-client.js'
-import type { Story } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
-import { type StoreFault, storeFaults } from '../virtual-store.js'
+} from '../../../../../lib/recipes/index.ts'
+import { StoreClient } from '../services/store-client.ts'
+import type { Story } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
+import { type StoreFault, storeFaults } from '../virtual-store.ts'
 
 const ROW = 'A20'
 const ALREADY = new Error('the value is there already')

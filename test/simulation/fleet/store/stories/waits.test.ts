@@ -1,10 +1,10 @@
 /** What an instance waits for when no voter answers, and what it says meanwhile. */
 import { expect } from 'chai'
-import { epochAt } from '../../../../../lib/model/fence.js'
-import type { Instance } from '../instance.js'
-import { type Story, storeRun } from '../store-run.js'
-import { SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, storeFaults } from '../virtual-store.js'
+import { epochAt } from '../../../../../lib/model/fence.ts'
+import type { Instance } from '../instance.ts'
+import { type Story, storeRun } from '../store-run.ts'
+import { SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.ts'
+import { isRecordWrite, storeFaults } from '../virtual-store.ts'
 
 const LEASE_MS = 20_000
 const withLease = { proof: 'none', storeLeaseMs: LEASE_MS } as const

@@ -1,7 +1,7 @@
 /** The history of `/config` while all members are replaced, and what it adds to the uploads. */
-import { json } from '../../../../../lib/index.js'
-import type { Story } from '../store-run.js'
-import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
+import { json } from '../../../../../lib/index.ts'
+import type { Story } from '../store-run.ts'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.ts'
 
 const historyKept = { paths: ['/config'] }
 

@@ -1,10 +1,10 @@
 /** These stories alone reach some guards against races, so they run in the gate. one-store.test.ts has the others. */
 import { expect } from 'chai'
-import { IdAllocator } from '../../../../../lib/recipes/index.js'
-import type { Instance } from '../instance.js'
-import { joinOf } from '../second-store.js'
-import { storeFaults } from '../virtual-store.js'
-import { hasNoConflict, says, story } from './story.js'
+import { IdAllocator } from '../../../../../lib/recipes/index.ts'
+import type { Instance } from '../instance.ts'
+import { joinOf } from '../second-store.ts'
+import { storeFaults } from '../virtual-store.ts'
+import { hasNoConflict, says, story } from './story.ts'
 
 describe('a fleet whose store is swapped or emptied', function () {
   this.timeout(120_000)

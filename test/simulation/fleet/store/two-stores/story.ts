@@ -1,9 +1,9 @@
 /** A test of a fleet that meets a second store, and the checks that such tests share. */
 import { expect } from 'chai'
-import type { Instance } from '../instance.js'
-import { SecondStore } from '../second-store.js'
-import { type Story, storeRun } from '../store-run.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import type { Instance } from '../instance.ts'
+import { SecondStore } from '../second-store.ts'
+import { type Story, storeRun } from '../store-run.ts'
+import type { StoredFleet } from '../stored-fleet.ts'
 
 const { TEST_SEED = 1 } = process.env
 

@@ -3,10 +3,10 @@
  * The checker reads only the saved states, and the values that each process has emitted.
  */
 import { BehaviorSubject } from 'rxjs'
-import { Schedule } from '../../../../../lib/recipes/index.js'
-import type { SavedState } from '../../../../../lib/recipes/schedule/schedule-state.js'
-import { Violation } from '../../../checkers/violation.js'
-import type { MakeTrial } from '../trial.js'
+import { Schedule } from '../../../../../lib/recipes/index.ts'
+import type { SavedState } from '../../../../../lib/recipes/schedule/schedule-state.ts'
+import { Violation } from '../../../checkers/violation.ts'
+import type { MakeTrial } from '../trial.ts'
 
 const PATH = '/recipes/live-schedule'
 const STATE = `${PATH}/state`

@@ -3,10 +3,10 @@
  * The jobs take up to some seconds, so faults interrupt them.
  */
 
-import { Schedule, type ScheduledJob } from '../../../../../lib/recipes/index.js'
-import type { SavedState } from '../../../../../lib/recipes/schedule/schedule-state.js'
-import { Violation } from '../../../checkers/violation.js'
-import type { MakeTrial } from '../trial.js'
+import { Schedule, type ScheduledJob } from '../../../../../lib/recipes/index.ts'
+import type { SavedState } from '../../../../../lib/recipes/schedule/schedule-state.ts'
+import { Violation } from '../../../checkers/violation.ts'
+import type { MakeTrial } from '../trial.ts'
 
 const PATH = '/recipes/schedule'
 const STATE = `${PATH}/state`

@@ -1,7 +1,7 @@
 /** Random edits of a schema's output, and the four usual ways to apply one. */
 import { produce } from 'immer'
-import { LIBRARIES, type Value } from './libraries.js'
-import { converts, type Draw, parse, randomStored, type Shape, schemaOf } from './schemas.js'
+import { LIBRARIES, type Value } from './libraries.ts'
+import { converts, type Draw, parse, randomStored, type Shape, schemaOf } from './schemas.ts'
 
 /** Changes one object or list in place. */
 interface Step {

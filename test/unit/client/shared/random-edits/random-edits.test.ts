@@ -1,7 +1,7 @@
 /** C17: an update under a schema gives the right result, or is refused and changes nothing. */
 import { expect } from 'chai'
-import { LIBRARIES } from './libraries.js'
-import { trialsOf } from './trials.js'
+import { LIBRARIES } from './libraries.ts'
+import { trialsOf } from './trials.ts'
 
 const { TEST_SEED = '1' } = process.env
 /** The search draws another seed, and has more time than the gate. */

@@ -1,5 +1,5 @@
 /** Random schemas in two versions, and values that the newer one has stored. */
-import type { Library, Value } from './libraries.js'
+import type { Library, Value } from './libraries.ts'
 
 /** A whole number from 0, and below the bound. */
 export type Draw = (bound: number) => number

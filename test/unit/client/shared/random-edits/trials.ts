@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto'
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { type Client, json, sharedValue, withSchema } from '../../../../../lib/index.js'
-import { openEnsemble } from '../../../../../lib/testing/index.js'
-import { randomEdit, STYLES } from './edits.js'
-import type { Library, Value } from './libraries.js'
-import { asRead, checkingShape, type Draw, parse, randomShape, randomStored, schemaOf } from './schemas.js'
+import { type Client, json, sharedValue, withSchema } from '../../../../../lib/index.ts'
+import { openEnsemble } from '../../../../../lib/testing/index.ts'
+import { randomEdit, STYLES } from './edits.ts'
+import type { Library, Value } from './libraries.ts'
+import { asRead, checkingShape, type Draw, parse, randomShape, randomStored, schemaOf } from './schemas.ts'
 
 type Call = (zk: Client<Value>, schema: Value, change: (value: Value) => Value) => Promise<unknown>
 

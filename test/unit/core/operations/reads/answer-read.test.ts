@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { type Acl, Permission } from '../../../../../lib/model/tree/acl.js'
-import { EPHEMERAL } from '../../../../../lib/model/tree/create-mode.js'
-import { ZERO } from '../../../../../lib/model/zxid.js'
-import { ALICE, Bench, bytes, codeOf, create, NOBODY, OTHER, RecordedWatches } from '../bench.js'
+import { type Acl, Permission } from '../../../../../lib/model/tree/acl.ts'
+import { EPHEMERAL } from '../../../../../lib/model/tree/create-mode.ts'
+import { ZERO } from '../../../../../lib/model/zxid.ts'
+import { ALICE, Bench, bytes, codeOf, create, NOBODY, OTHER, RecordedWatches } from '../bench.ts'
 
 const HIS: Acl = [{ perms: Permission.ALL, scheme: 'digest', id: 'alice:hash' }]
 

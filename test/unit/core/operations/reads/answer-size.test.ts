@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { ReadRequest } from '../../../../../lib/model/messages/request.js'
-import { Bench, create, RecordedWatches, SESSION } from '../bench.js'
+import type { ReadRequest } from '../../../../../lib/model/messages/request.ts'
+import { Bench, create, RecordedWatches, SESSION } from '../bench.ts'
 
 const KIB = 1024
 

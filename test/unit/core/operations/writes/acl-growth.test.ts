@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { MultiStep } from '../../../../../lib/model/messages/request.js'
-import type { Acl, Identities } from '../../../../../lib/model/tree/acl.js'
-import { Bench, codeOf, create } from '../bench.js'
+import type { MultiStep } from '../../../../../lib/model/messages/request.ts'
+import type { Acl, Identities } from '../../../../../lib/model/tree/acl.ts'
+import { Bench, codeOf, create } from '../bench.ts'
 
 const many: Identities = Array.from({ length: 64 }, (_, at) => ({ scheme: 'digest', id: `${at}${'u'.repeat(230)}:h` }))
 const one: Identities = [{ scheme: 'digest', id: 'alice:qqqqqqqqqqqqqqqqqqqqqqqqqqqq' }]

@@ -1,9 +1,9 @@
 /** Checks of what a transaction has read. Those of versions are in multi.test.ts and order-of-checks.test.ts. */
 import { expect } from 'chai'
-import type { ObservedState, WriteRequest } from '../../../../../lib/model/messages/request.js'
-import type { Response } from '../../../../../lib/model/messages/response.js'
-import type { Zxid } from '../../../../../lib/model/zxid.js'
-import { Bench, bytes, codeOf, create, ZERO } from '../bench.js'
+import type { ObservedState, WriteRequest } from '../../../../../lib/model/messages/request.ts'
+import type { Response } from '../../../../../lib/model/messages/response.ts'
+import type { Zxid } from '../../../../../lib/model/zxid.ts'
+import { Bench, bytes, codeOf, create, ZERO } from '../bench.ts'
 
 const version = -1
 const remove = (path: string): WriteRequest => ({ kind: 'delete', path, version })

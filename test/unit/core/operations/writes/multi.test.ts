@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import type { MultiStep } from '../../../../../lib/model/messages/request.js'
-import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
-import { EPHEMERAL_SEQUENTIAL, PERSISTENT_SEQUENTIAL } from '../../../../../lib/model/tree/create-mode.js'
-import { Bench, bytes, codeOf, create } from '../bench.js'
-import { multiSteps, writes } from '../random-requests.js'
+import type { MultiStep } from '../../../../../lib/model/messages/request.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.ts'
+import { EPHEMERAL_SEQUENTIAL, PERSISTENT_SEQUENTIAL } from '../../../../../lib/model/tree/create-mode.ts'
+import { Bench, bytes, codeOf, create } from '../bench.ts'
+import { multiSteps, writes } from '../random-requests.ts'
 
 describe('multi', () => {
   it('is refused as a whole when it would not fit into a message, though each step would', () => {

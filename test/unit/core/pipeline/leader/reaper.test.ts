@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { Reaper, type ReaperOptions } from '../../../../../lib/core/pipeline/leader/reaper.js'
-import { protocolOptions } from '../../../../../lib/core/protocol-options.js'
-import { DataTree } from '../../../../../lib/core/tree/data-tree.js'
-import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
-import type { TreeChange } from '../../../../../lib/model/messages/watch-event.js'
-import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
-import { CONTAINER_SENTINEL, type Owner, ttlSentinel } from '../../../../../lib/model/tree/znode.js'
-import { zxid } from '../../../../../lib/model/zxid.js'
+import { Reaper, type ReaperOptions } from '../../../../../lib/core/pipeline/leader/reaper.ts'
+import { protocolOptions } from '../../../../../lib/core/protocol-options.ts'
+import { DataTree } from '../../../../../lib/core/tree/data-tree.ts'
+import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.ts'
+import type { TreeChange } from '../../../../../lib/model/messages/watch-event.ts'
+import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.ts'
+import { CONTAINER_SENTINEL, type Owner, ttlSentinel } from '../../../../../lib/model/tree/znode.ts'
+import { zxid } from '../../../../../lib/model/zxid.ts'
 
 const FAR = 4_000_000_000_000
 

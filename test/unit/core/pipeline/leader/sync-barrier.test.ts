@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { SyncBarrier } from '../../../../../lib/core/pipeline/leader/sync-barrier.js'
-import type { PeerId, SessionId } from '../../../../../lib/model/ids.js'
-import { zxid } from '../../../../../lib/model/zxid.js'
+import { SyncBarrier } from '../../../../../lib/core/pipeline/leader/sync-barrier.ts'
+import type { PeerId, SessionId } from '../../../../../lib/model/ids.ts'
+import { zxid } from '../../../../../lib/model/zxid.ts'
 
 const sync = (cxid: number, counter: number, proof: number) => ({
   from: 2 as PeerId,

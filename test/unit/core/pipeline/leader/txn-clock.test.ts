@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { AHEAD_MS, TRUSTED_AFTER_MS, TxnClock } from '../../../../../lib/core/pipeline/leader/txn-clock.js'
+import { AHEAD_MS, TRUSTED_AFTER_MS, TxnClock } from '../../../../../lib/core/pipeline/leader/txn-clock.ts'
 
 describe('txn clock', () => {
   const start = { monotonic: 500, wall: 1_000_000 }

@@ -1,11 +1,11 @@
 /** Which copy a recovery takes, when there is none to make, and what its token and its list name. */
 import { expect } from 'chai'
-import { assess, type Survivor, tokenOf } from '../../../../../lib/fleet/join/recovery/assessment.js'
-import type { Copy } from '../../../../../lib/host/contracts/loss.js'
-import type { PeerId } from '../../../../../lib/model/ids.js'
-import { isRecoveryId, succeeds, successorOf } from '../../../../../lib/model/members/lineage.js'
-import type { DynamicConfig } from '../../../../../lib/model/members/member-list.js'
-import { zxid } from '../../../../../lib/model/zxid.js'
+import { assess, type Survivor, tokenOf } from '../../../../../lib/fleet/join/recovery/assessment.ts'
+import type { Copy } from '../../../../../lib/host/contracts/loss.ts'
+import type { PeerId } from '../../../../../lib/model/ids.ts'
+import { isRecoveryId, succeeds, successorOf } from '../../../../../lib/model/members/lineage.ts'
+import type { DynamicConfig } from '../../../../../lib/model/members/member-list.ts'
+import { zxid } from '../../../../../lib/model/zxid.ts'
 
 const incarnationOf = (id: number) => String(id).repeat(32)
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { zxid } from '../../../../../lib/model/zxid.js'
-import { encodeWords } from '../../../../../lib/storage/level/leveldb/fixed-record.js'
+import { zxid } from '../../../../../lib/model/zxid.ts'
+import { encodeWords } from '../../../../../lib/storage/level/leveldb/fixed-record.ts'
 import {
   type CheckpointRecord,
   checkpointOperation,
   decodeCheckpoint,
-} from '../../../../../lib/storage/level/tree/checkpoint-record.js'
+} from '../../../../../lib/storage/level/tree/checkpoint-record.ts'
 
 const record: CheckpointRecord = {
   generation: 1,

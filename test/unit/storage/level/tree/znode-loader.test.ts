@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { Replica } from '../../../../../lib/core/replica.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../../../lib/model/codec/snapshot-chunk.js'
-import { encodeZnode } from '../../../../../lib/model/codec/tree-codec.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
-import { EMPTY_DIGEST } from '../../../../../lib/model/tree/digest.js'
-import type { Znode } from '../../../../../lib/model/tree/znode.js'
-import { zxid } from '../../../../../lib/model/zxid.js'
-import { ZnodeLoader } from '../../../../../lib/storage/level/tree/tree-reader.js'
+import { Replica } from '../../../../../lib/core/replica.ts'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../../../lib/model/codec/snapshot-chunk.ts'
+import { encodeZnode } from '../../../../../lib/model/codec/tree-codec.ts'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.ts'
+import { EMPTY_DIGEST } from '../../../../../lib/model/tree/digest.ts'
+import type { Znode } from '../../../../../lib/model/tree/znode.ts'
+import { zxid } from '../../../../../lib/model/zxid.ts'
+import { ZnodeLoader } from '../../../../../lib/storage/level/tree/tree-reader.ts'
 
 const OWN_ACL: Acl = [{ perms: 3, scheme: 'digest', id: 'me:x' }]
 const data = [null, 0, 7, 513, 512].map(length =>

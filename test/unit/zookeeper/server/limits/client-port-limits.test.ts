@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { clientPortNumbers } from '../../../../../lib/host/options/client-port-options.js'
+import { clientPortNumbers } from '../../../../../lib/host/options/client-port-options.ts'
 import {
   clientPortLimits,
   type Refusal,
   reasonOf,
-} from '../../../../../lib/zookeeper/server/limits/client-port-limits.js'
+} from '../../../../../lib/zookeeper/server/limits/client-port-limits.ts'
 
 /** Options that adjust a limit or the listener, and are not limits themselves. */
 const adjusting = [

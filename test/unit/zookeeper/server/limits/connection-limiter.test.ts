@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type Refusal, reasonOf } from '../../../../../lib/zookeeper/server/limits/client-port-limits.js'
-import { ConnectionLimiter, type Sessionless } from '../../../../../lib/zookeeper/server/limits/connection-limiter.js'
+import { type Refusal, reasonOf } from '../../../../../lib/zookeeper/server/limits/client-port-limits.ts'
+import { ConnectionLimiter, type Sessionless } from '../../../../../lib/zookeeper/server/limits/connection-limiter.ts'
 
 class Connection implements Sessionless {
   readonly openedAt: number

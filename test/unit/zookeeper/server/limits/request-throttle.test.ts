@@ -3,8 +3,8 @@ import {
   RequestThrottle,
   type Throttled,
   type ThrottleLimits,
-} from '../../../../../lib/zookeeper/server/limits/request-throttle.js'
-import { VirtualClock } from '../../../../support/virtual-clock.js'
+} from '../../../../../lib/zookeeper/server/limits/request-throttle.ts'
+import { VirtualClock } from '../../../../support/virtual-clock.ts'
 
 describe('the request throttle', () => {
   let clock: VirtualClock

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { OpCode } from '../../../../../lib/zookeeper/jute/op-codes.js'
-import { ResponseBackpressure } from '../../../../../lib/zookeeper/server/limits/response-backpressure.js'
-import type { WireRequest } from '../../../../../lib/zookeeper/server/wire-frames.js'
+import { OpCode } from '../../../../../lib/zookeeper/jute/op-codes.ts'
+import { ResponseBackpressure } from '../../../../../lib/zookeeper/server/limits/response-backpressure.ts'
+import type { WireRequest } from '../../../../../lib/zookeeper/server/wire-frames.ts'
 
 const NOT_COUNTED = { reserve: () => {}, free: () => {} }
 const KIB = 1024

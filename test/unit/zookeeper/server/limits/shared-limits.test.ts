@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type LimitedConnection, SharedLimits } from '../../../../../lib/zookeeper/server/limits/shared-limits.js'
+import { type LimitedConnection, SharedLimits } from '../../../../../lib/zookeeper/server/limits/shared-limits.ts'
 
 const noneLarge = { largeRequestBytes: 0, largeRequestBytesMax: 1 }
 

@@ -3,7 +3,7 @@ import {
   type ConnectionTokenLimits,
   ConnectionTokens,
   TokenBucket,
-} from '../../../../../lib/zookeeper/server/limits/token-bucket.js'
+} from '../../../../../lib/zookeeper/server/limits/token-bucket.ts'
 
 describe('token bucket', () => {
   const taken = (bucket: TokenBucket, now: number): number => {
