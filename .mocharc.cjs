@@ -4,7 +4,7 @@ const { pathToFileURL } = require('node:url')
 const { loadOptions } = require('mocha/lib/cli/options.cjs')
 
 const { _: paths, watch } = loadOptions([...process.argv.slice(2), '--no-config'])
-const hooks = ['compile-once.mjs', 'lanes/seed-offset.mjs'].map(
+const preloads = ['compile-cache.ts', 'lanes/seed-offset.mjs'].map(
   name => pathToFileURL(join(__dirname, 'test/support', name)).href,
 )
 
@@ -16,7 +16,7 @@ module.exports = {
   recursive: true,
   extension: ['test.ts'],
   // With `node-option`, mocha would drop the other flags of Node.js, such as --inspect.
-  import: ['tsx/esm', ...hooks],
+  import: preloads,
   require: [join(__dirname, 'test/support/lanes/setup.ts')],
   'watch-files': ['lib/**/*.ts', 'transports/**/*.ts', 'test/**/*.ts'],
   timeout: 20_000,

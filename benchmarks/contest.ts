@@ -205,7 +205,7 @@ export class Contest {
     this.#generator ??= owned(
       fork(fileURLToPath(new URL(`./load/generator${extension}`, import.meta.url)), [], {
         ...OWN_GROUP,
-        execArgv: extension === '.ts' ? ['--import', 'tsx'] : [],
+        execArgv: [],
         serialization: 'advanced',
       }),
     )

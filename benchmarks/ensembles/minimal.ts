@@ -28,10 +28,9 @@ export interface MinimalEnsemble extends AsyncDisposable {
 export async function startMinimal(): Promise<MinimalEnsemble> {
   const folder = await temporaryFolder()
   const [leaderPort, clientPort] = (await freePorts(2)) as [number, number]
-  const execArgv = extension === '.ts' ? ['--import', 'tsx'] : []
   const start = (name: string, more: Partial<MinimalConfig> = {}) => {
     const config: MinimalConfig = { isLeader: false, leaderPort, dataDir: join(folder, name), ...more }
-    return ready(owned(fork(MEMBER, [JSON.stringify(config)], { ...OWN_GROUP, execArgv })))
+    return ready(owned(fork(MEMBER, [JSON.stringify(config)], { ...OWN_GROUP, execArgv: [] })))
   }
   const leader = await start('leader', { isLeader: true })
   const all = [...(await Promise.all([start('first', { clientPort }), start('second')])), leader]

@@ -185,7 +185,7 @@ export function leadershipOf(
 }
 
 function startMember(program: string, config: MemberConfig, prefix: readonly string[]): ChildProcess {
-  const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config)]
+  const flags = profileArguments(config)
   const [execPath, ...execArgv] = [...prefix, process.execPath, ...flags] as [string, ...string[]]
   const stdio: ('ignore' | 'inherit' | 'ipc')[] = ['ignore', 'inherit', 'inherit', 'ipc']
   return owned(

@@ -36,9 +36,7 @@ export function importViolations(path: string, source: string): string[] {
   if (layer === undefined) return [`${path}: belongs to no layer; give it one in test/architecture/layers.ts`]
   const violations: string[] = []
   for (const { from, typeOnly, line } of importsOf(source)) {
-    const target = from.startsWith('.')
-      ? layerOf(posix.join(dirname(path), from).replace(/\.js$/, '.ts'))?.name
-      : packageOf(from)
+    const target = from.startsWith('.') ? layerOf(posix.join(dirname(path), from))?.name : packageOf(from)
     const allowed =
       target !== undefined &&
       (target === layer.name ||
@@ -62,7 +60,7 @@ export function importViolations(path: string, source: string): string[] {
  */
 export function integrationViolations(path: string, source: string, entryPoints: readonly string[]): string[] {
   return importsOf(source).flatMap(({ from, line }) => {
-    const target = posix.join(dirname(path), from).replace(/\.js$/, '.ts')
+    const target = posix.join(dirname(path), from)
     if (!from.startsWith('.') || matches([...entryPoints, ...integrationTestsMay], target)) return []
     return `${path}:${line}: imports ${target}. Use an entry point or test/support/, or move it to test/components/`
   })

@@ -27,12 +27,12 @@ describe('import circles', () => {
 
   it('are found, also through types and through import()', () => {
     const sources = new Map([
-      ['a.ts', "import { b } from './b.js'\nimport { c } from './c.js'"],
-      ['b.ts', "const c = await import('./c.js')"],
+      ['a.ts', "import { b } from './b.ts'\nimport { c } from './c.ts'"],
+      ['b.ts', "const c = await import('./c.ts')"],
       ['c.ts', ''],
     ])
     expect(circlesIn(sources)).to.deep.equal([])
-    sources.set('c.ts', "import type { A } from './a.js'")
+    sources.set('c.ts', "import type { A } from './a.ts'")
     expect(circlesIn(sources)).to.deep.equal(['a.ts → b.ts → c.ts → a.ts'])
   })
 })

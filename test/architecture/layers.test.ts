@@ -29,7 +29,7 @@ describe('architecture', () => {
 
   it('has sources to check, whose imports are seen', () => {
     const seen = [...sources].flatMap(([path, source]) => importsOf(source).map(found => `${path} ${found.from}`))
-    expect(seen).to.include('lib/core/effect.ts ../model/ids.js')
+    expect(seen).to.include('lib/core/effect.ts ../model/ids.ts')
     const written = [...sources.values()].flatMap(source => source.match(/^(?:import|export|\}).* from '/gm) ?? [])
     expect(seen.length).to.be.at.least(written.length)
   })
@@ -45,7 +45,7 @@ describe('architecture', () => {
     )
     const check = ([path, source]: [string, string]) => integrationViolations(path, source, entryPoints)
     expect([...sourcesIn('test/integration')].flatMap(check)).to.deep.equal([])
-    for (const inner of ['lib/peer.js', 'lib/model/ids.js', 'transports/stream-link.js', 'test/unit/client/world.js'])
+    for (const inner of ['lib/peer.ts', 'lib/model/ids.ts', 'transports/stream-link.ts', 'test/unit/client/world.ts'])
       expect(check(['test/integration/a.ts', `import type { A } from '../../${inner}'`]), inner).to.have.lengthOf(1)
   })
 
@@ -107,38 +107,38 @@ describe('the check of the architecture', () => {
     expect([...importViolations(path, source), ...wordViolations(path, source), ...indexViolations(path, source)], path)
 
   it('finds imports that point up or sideways', () => {
-    violations('lib/core/watch/watch-registry.ts', "import { DataTree } from '../tree/data-tree.js'").to.have.lengthOf(
+    violations('lib/core/watch/watch-registry.ts', "import { DataTree } from '../tree/data-tree.ts'").to.have.lengthOf(
       1,
     )
-    violations('lib/core/zab/leader.ts', "import type { Znode } from '../tree/znode.js'").to.have.lengthOf(1)
-    violations('lib/core/zab/leader.ts', "import type { Peer } from '../peer.js'").to.have.lengthOf(1)
-    violations('lib/monitoring/admin/page/main.ts', "import { x } from '../../../model/ids.js'").to.have.lengthOf(1)
-    violations('lib/model/tree/path.ts', "export { x } from '../../core/quorum/majority.js'").to.have.lengthOf(1)
-    violations('lib/client/client.ts', "import type { Effect } from '../core/effect.js'").to.have.lengthOf(1)
+    violations('lib/core/zab/leader.ts', "import type { Znode } from '../tree/znode.ts'").to.have.lengthOf(1)
+    violations('lib/core/zab/leader.ts', "import type { Peer } from '../peer.ts'").to.have.lengthOf(1)
+    violations('lib/monitoring/admin/page/main.ts', "import { x } from '../../../model/ids.ts'").to.have.lengthOf(1)
+    violations('lib/model/tree/path.ts', "export { x } from '../../core/quorum/majority.ts'").to.have.lengthOf(1)
+    violations('lib/client/client.ts', "import type { Effect } from '../core/effect.ts'").to.have.lengthOf(1)
     violations('lib/host/peer-host.ts', "import 'node:fs'").to.have.lengthOf(1)
-    violations('lib/host/open-peer.ts', "import { compose } from '../compose.js'").to.have.lengthOf(1)
+    violations('lib/host/open-peer.ts', "import { compose } from '../compose.ts'").to.have.lengthOf(1)
     violations('lib/core/input.ts', "import { crc32 } from 'node:zlib'").to.have.lengthOf(1)
     violations('lib/core/tree/data-tree.ts', "import {\n  a,\n  b,\n} from 'rxjs'").to.have.lengthOf(1)
-    violations('transports/tcp/tcp-transport.ts', "import { x } from '../memory/memory-link.js'").to.have.lengthOf(1)
+    violations('transports/tcp/tcp-transport.ts', "import { x } from '../memory/memory-link.ts'").to.have.lengthOf(1)
     violations('lib/storage/memory/memory-storage.ts', "const level = await import('level')").to.have.lengthOf(1)
     violations('lib/attic/old.ts', '').to.have.lengthOf(1)
   })
 
   it('distinguishes an import of types from other imports', () => {
-    violations('lib/core/tree/digest.ts', "import { type Outbox } from '../outbox.js'").to.have.lengthOf(1)
-    violations('lib/core/tree/digest.ts', "import { Outbox } from '../outbox.js'").to.have.lengthOf(1)
-    violations('lib/core/tree/digest.ts', "import type { Outbox } from '../outbox.js'").to.deep.equal([])
+    violations('lib/core/tree/digest.ts', "import { type Outbox } from '../outbox.ts'").to.have.lengthOf(1)
+    violations('lib/core/tree/digest.ts', "import { Outbox } from '../outbox.ts'").to.have.lengthOf(1)
+    violations('lib/core/tree/digest.ts', "import type { Outbox } from '../outbox.ts'").to.deep.equal([])
   })
 
   it('accepts what the table allows', () => {
     violations(
       'lib/core/operations/writes/create.ts',
-      "import { SessionTable } from '../session/session-table.js'",
+      "import { SessionTable } from '../session/session-table.ts'",
     ).to.deep.equal([])
-    violations('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.js'").to.deep.equal([])
+    violations('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.ts'").to.deep.equal([])
     violations('lib/client/mirror/subscribers.ts', "import { Subject } from 'rxjs'").to.deep.equal([])
-    violations('lib/cli/main.ts', "import { compose } from '../compose.js'").to.deep.equal([])
-    violations('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.js'").to.deep.equal([])
+    violations('lib/cli/main.ts', "import { compose } from '../compose.ts'").to.deep.equal([])
+    violations('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.ts'").to.deep.equal([])
   })
 
   for (const offence of [
@@ -179,29 +179,29 @@ describe('the check of the architecture', () => {
 
   it('sees imports beside code that looks like one', () => {
     const source = [
-      "import type { A } from './a.js'",
-      "import b, { type C } from './b.js'",
-      "export * from './d.js'",
+      "import type { A } from './a.ts'",
+      "import b, { type C } from './b.ts'",
+      "export * from './d.ts'",
       "export interface E { from: 'x' }",
       "const f = Array.from('text')",
-      "// import { g } from './g.js'",
-      "export type { H } from './h.js'",
-      "import type from './i.js'",
+      "// import { g } from './g.ts'",
+      "export type { H } from './h.ts'",
+      "import type from './i.ts'",
     ].join('\n')
     expect(importsOf(source)).to.deep.equal([
-      { from: './a.js', typeOnly: true, line: 1 },
-      { from: './b.js', typeOnly: false, line: 2 },
-      { from: './d.js', typeOnly: false, line: 3 },
-      { from: './h.js', typeOnly: true, line: 7 },
-      { from: './i.js', typeOnly: false, line: 8 },
+      { from: './a.ts', typeOnly: true, line: 1 },
+      { from: './b.ts', typeOnly: false, line: 2 },
+      { from: './d.ts', typeOnly: false, line: 3 },
+      { from: './h.ts', typeOnly: true, line: 7 },
+      { from: './i.ts', typeOnly: false, line: 8 },
     ])
   })
 
   it('finds logic in an index.ts', () => {
-    const good = "/** The API. */\nexport { Peer } from './compose.js'\nexport type { A, B } from './model/acl.js'\n"
+    const good = "/** The API. */\nexport { Peer } from './compose.ts'\nexport type { A, B } from './model/acl.ts'\n"
     expect(indexViolations('lib/index.ts', good)).to.deep.equal([])
     expect(indexViolations('lib/index.ts', `${good}export const x = 1`)).to.have.lengthOf(1)
-    expect(indexViolations('lib/index.ts', "export * from './compose.js'")).to.have.lengthOf(1)
+    expect(indexViolations('lib/index.ts', "export * from './compose.ts'")).to.have.lengthOf(1)
   })
 
   it('knows the layer of a file by its longest entry', () => {

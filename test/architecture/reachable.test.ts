@@ -41,10 +41,10 @@ describe('the sources of the package', () => {
 
   it('are followed from import to import', () => {
     const sources = new Map([
-      ['lib/index.ts', "export { a } from './a/a.js'"],
-      ['lib/a/a.ts', "import type { B } from '../b.js'"],
+      ['lib/index.ts', "export { a } from './a/a.ts'"],
+      ['lib/a/a.ts', "import type { B } from '../b.ts'"],
       ['lib/b.ts', "import 'node:fs'"],
-      ['lib/lost.ts', "import './b.js'"],
+      ['lib/lost.ts', "import './b.ts'"],
     ])
     expect([...reachedFrom(['lib/index.ts'], sources)]).to.deep.equal(['lib/index.ts', 'lib/a/a.ts', 'lib/b.ts'])
   })

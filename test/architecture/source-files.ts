@@ -25,6 +25,6 @@ export function importGraph(sources: ReadonlyMap<string, string>): Map<string, s
   const targetsOf = (path: string, source: string) =>
     importsOf(source)
       .filter(({ from }) => from.startsWith('.'))
-      .map(({ from }) => posix.join(posix.dirname(path), from).replace(/\.js$/, '.ts'))
+      .map(({ from }) => posix.join(posix.dirname(path), from))
   return new Map([...sources].map(([path, source]) => [path, [...new Set(targetsOf(path, source))]]))
 }

@@ -10,7 +10,7 @@ describe('the timers of the library', () => {
   it('are not the global ones', () => {
     const sources = [...sourcesIn('lib', 'transports')].filter(([path]) => !ELSEWHERE.test(path))
     const global = sources.flatMap(([path, source]) => {
-      const imported = /import \{([^}]*)\} from '[^']*\/timers\.js'/.exec(source)?.[1] ?? ''
+      const imported = /import \{([^}]*)\} from '[^']*\/timers\.ts'/.exec(source)?.[1] ?? ''
       const used = maskCommentsAndStrings(source).match(TIMER) ?? []
       return used.filter(name => !imported.includes(name)).map(name => `${path}: ${name}`)
     })

@@ -1,6 +1,6 @@
 /**
  * Draws the marble diagrams of the guide: time from left to right, what happens above, what a
- * subscriber gets below. `node --import tsx test/docs/marbles.ts` writes them to docs/marbles/.
+ * subscriber gets below. `node test/docs/marbles.ts` writes them to docs/marbles/.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

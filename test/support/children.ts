@@ -32,8 +32,5 @@ function bundle(file: string): string {
   return outfile
 }
 
-/** The flags for a program that needs module hooks, or finds files by `import.meta`. */
-export const FROM_SOURCES: readonly string[] = [
-  '--import=tsx/esm',
-  ...['compile-once.mjs', 'lanes/seed-offset.mjs'].map(hooks => `--import=${new URL(hooks, import.meta.url)}`),
-]
+/** Gives a program that runs from the sources the seeds of its test. */
+export const WITH_SEED_OFFSET = `--import=${new URL('lanes/seed-offset.mjs', import.meta.url)}`

@@ -57,7 +57,7 @@ async function run(network: string, size: number): Promise<FleetCosts> {
   const child = owned(
     fork(fileURLToPath(new URL(`./fleet-run${extension}`, import.meta.url)), [network, String(size)], {
       ...OWN_GROUP,
-      execArgv: extension === '.ts' ? ['--import', 'tsx'] : [],
+      execArgv: [],
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
     }),
   )

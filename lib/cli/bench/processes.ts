@@ -141,7 +141,7 @@ function forkMember(env: NodeJS.ProcessEnv): ChildProcess {
   const program = runsFromSource ? './lib/cli/bench/member-main.ts' : './dist/lib/cli/bench/member-main.js'
   return fork(resolveInstalled(program), {
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('VIVARIUM_'))),
-    execArgv: runsFromSource ? ['--import', 'tsx/esm'] : [],
+    execArgv: [],
     stdio: ['ignore', 2, 2, 'ipc'],
     serialization: 'advanced',
   })

@@ -3,7 +3,6 @@
  * This file imports little, so that `start()` can create the thread before it loads the client.
  */
 import { totalmem } from 'node:os'
-import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { MessageChannel, type MessagePort, type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
 import { ZooKeeperError } from '../../model/errors.ts'
@@ -146,13 +145,7 @@ function loadMain(): string {
     const why = `thread: true, but this is vivarium ${RELEASE}, and the installed package is ${version}`
     throw new ZooKeeperError('BAD_OPTIONS', `${why}. Install the version that was bundled`)
   }
-  if (!runsFromSource) return importOf(find('./dist/lib/worker-main.js'))
-  // Node.js 20 does not apply the loader of the main thread to a worker.
-  const loader = importOf(join(dirname(find('tsx/package.json')), 'dist/esm/api/index.mjs'))
-  return `${loader}.then(tsx => (tsx.register(), ${importOf(find('./lib/worker-main.ts'))}))`
-}
-
-function importOf(file: string): string {
+  const file = find(runsFromSource ? './lib/worker-main.ts' : './dist/lib/worker-main.js')
   return `import(${JSON.stringify(pathToFileURL(file).href)})`
 }
 

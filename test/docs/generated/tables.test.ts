@@ -6,7 +6,7 @@ import { tables, withCurrentTables } from './tables.ts'
 describe('the generated tables of the manual', () => {
   it('are current', () => {
     const stale = docs.filter(page => withCurrentTables(textOf(page)) !== textOf(page))
-    expect(stale, 'run: node --import tsx test/docs/generated/tables.ts').to.deep.equal([])
+    expect(stale, 'run: node test/docs/generated/tables.ts').to.deep.equal([])
   })
 
   it('are each on one page', () => {

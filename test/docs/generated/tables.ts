@@ -1,6 +1,6 @@
 /**
  * The tables of the manual that come from the source. A page has each between `<!-- generated: NAME -->` and
- * `<!-- end -->`. `node --import tsx test/docs/generated/tables.ts` writes them anew.
+ * `<!-- end -->`. `node test/docs/generated/tables.ts` writes them anew.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

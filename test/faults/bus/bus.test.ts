@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { root } from '../../support/built.ts'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { RunningProgram } from '../../support/running-program.ts'
 import { until } from '../../support/until.ts'
@@ -82,7 +82,7 @@ describe('a bus on three machines', () => {
     }
     const program = fileURLToPath(new URL('machines.ts', import.meta.url))
     const options = { cwd: root, input: true, lineWaitMs: 80_000 }
-    const inside = new RunningProgram('unshare', [...unshare, process.execPath, ...FROM_SOURCES, program], options)
+    const inside = new RunningProgram('unshare', [...unshare, process.execPath, WITH_SEED_OFFSET, program], options)
     const [, found] = await inside.line(/^= (.*)/).finally(() => inside.kill())
     expect(JSON.parse(found!)).to.deep.equal({
       members: ['10.77.0.1', '10.77.0.2', '10.77.0.3'],

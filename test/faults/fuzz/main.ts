@@ -7,7 +7,7 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import { decoders } from './decoders.ts'
 import { fuzz } from './fuzz-run.ts'
 
@@ -56,7 +56,7 @@ if (values.decoder !== undefined) {
 /** Each decoder runs in its own process, so that its memory, a crash or an endless loop affects no other decoder. */
 function inProcess(name: string): Promise<number> {
   const file = fileURLToPath(import.meta.url)
-  const args = [...FROM_SOURCES, file, '--frames', String(frames), '--seed', String(seed), '--decoder', name]
+  const args = [WITH_SEED_OFFSET, file, '--frames', String(frames), '--seed', String(seed), '--decoder', name]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit'] })
   return new Promise((resolve, reject) => {
     child.once('error', reject)

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { hasCommit, RELEASE_0_7 } from '../../release/upgrade/releases.ts'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 import { inNamespace, mountsMissing } from '../disk-errors/disk-error-run.ts'
 
@@ -16,7 +16,7 @@ describe('a directory with which release 0.7 has filled its volume @long', () =>
     }
     const place = testFolder()
     const script = 'mount -t tmpfs -o size=384m tmpfs "$0" && UV_THREADPOOL_SIZE=1 exec "$@"'
-    const program = [process.execPath, ...FROM_SOURCES, join(import.meta.dirname, 'bloated.ts'), place]
+    const program = [process.execPath, WITH_SEED_OFFSET, join(import.meta.dirname, 'bloated.ts'), place]
     const args = [...inNamespace, 'sh', '-c', script, place, ...program]
     const { status, stderr } = spawnSync('unshare', args, { encoding: 'utf8', timeout: 590_000 })
     expect(status, stderr).to.equal(0)

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 
 describe('a call that has ended', () => {
   let kept: { writes: number; leases: number }
@@ -15,7 +15,7 @@ describe('a call that has ended', () => {
   before(async function () {
     this.timeout(60_000)
     const program = join(import.meta.dirname, 'count-ended-calls.ts')
-    kept = JSON.parse((await promisify(execFile)(process.execPath, [...FROM_SOURCES, program])).stdout)
+    kept = JSON.parse((await promisify(execFile)(process.execPath, [WITH_SEED_OFFSET, program])).stdout)
   })
 
   it('is freed after its wait for the store', () => assert.equal(kept.writes, 0))

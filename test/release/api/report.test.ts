@@ -58,7 +58,7 @@ describe('npm run api:report', function () {
   it('names the command that installs a missing API Extractor', () => {
     const copy = join(testFolder(), 'main.mts')
     copyFileSync(new URL('main.ts', import.meta.url), copy)
-    const { status, stderr } = spawnSync(process.execPath, ['--import', 'tsx/esm', copy], {
+    const { status, stderr } = spawnSync(process.execPath, [copy], {
       cwd: root,
       encoding: 'utf8',
     })

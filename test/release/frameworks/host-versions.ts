@@ -11,13 +11,13 @@ const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 
 /** The entry points that the tests import, by the end of their source's path. */
 const ENTRY_POINTS = {
-  'lib/index.js': 'vivarium',
-  'lib/recipes/index.js': 'vivarium/recipes',
-  'lib/testing/index.js': 'vivarium/testing',
-  'nestjs/index.js': 'vivarium/nestjs',
-  'nestjs/testing/index.js': 'vivarium/nestjs/testing',
-  'openfeature/index.js': 'vivarium/openfeature',
-  'opentelemetry/index.js': 'vivarium/opentelemetry',
+  'lib/index.ts': 'vivarium',
+  'lib/recipes/index.ts': 'vivarium/recipes',
+  'lib/testing/index.ts': 'vivarium/testing',
+  'nestjs/index.ts': 'vivarium/nestjs',
+  'nestjs/testing/index.ts': 'vivarium/nestjs/testing',
+  'openfeature/index.ts': 'vivarium/openfeature',
+  'opentelemetry/index.ts': 'vivarium/opentelemetry',
 }
 
 const NEST_TESTS = ['unit/integrations/nestjs/*.test.ts', 'integration/integrations/nestjs.test.ts']

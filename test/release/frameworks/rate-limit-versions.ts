@@ -97,8 +97,8 @@ async function bundleTests(outfile: string): Promise<void> {
   const packed: Plugin = {
     name: 'packed package',
     setup({ onResolve }) {
-      onResolve({ filter: /^\.\.\/.*\/lib\/.*index\.js$/ }, ({ path }) => ({
-        path: path.replace(/^.*\/lib(\/integrations)?(.*)\/index\.js$/, 'vivarium$2'),
+      onResolve({ filter: /^\.\.\/.*\/lib\/.*index\.ts$/ }, ({ path }) => ({
+        path: path.replace(/^.*\/lib(\/integrations)?(.*)\/index\.ts$/, 'vivarium$2'),
         external: true,
       }))
     },

@@ -1,5 +1,5 @@
 /**
- * Makes the golden data directory of this release: node --import tsx test/release/golden/make.ts 0.1
+ * Makes the golden data directory of this release: node test/release/golden/make.ts 0.1
  *
  * Run it once for each released format: golden.test.ts opens every such directory in all later releases.
  * The directory is that of the third of three real peers. This peer:

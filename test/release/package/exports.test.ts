@@ -20,7 +20,7 @@ function wordsOfImporters(sources: ReadonlyMap<string, string>): Map<string, Set
     const words = wordsOf(maskCommentsAndStrings(source))
     for (const from of new Set(importsOf(source).map(each => each.from))) {
       if (!from.startsWith('.')) continue
-      const target = posix.join(posix.dirname(path), from).replace(/\.js$/, '.ts')
+      const target = posix.join(posix.dirname(path), from)
       importers.set(target, [...(importers.get(target) ?? []), words])
     }
   }

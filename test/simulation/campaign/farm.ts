@@ -8,7 +8,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import type { Job, JobResult } from './job.ts'
 
 /** The objects of an event die young. A large nursery avoids copying them. */
@@ -60,7 +60,7 @@ export class Farm {
 function begin(): ChildProcess {
   const path = fileURLToPath(new URL('./farm-worker.ts', import.meta.url))
   const flags = [`--max-semi-space-size=${NURSERY_MB}`, `--stack-trace-limit=${STACK_LINES}`]
-  const execArgv = [...flags, ...FROM_SOURCES]
+  const execArgv = [...flags, WITH_SEED_OFFSET]
   return fork(path, { execArgv, serialization: 'advanced' })
 }
 

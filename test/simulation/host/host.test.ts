@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.ts'
-import { FROM_SOURCES } from '../../support/children.ts'
+import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import { hostRun } from './host-run.ts'
 import {
   asBefore,
@@ -46,7 +46,7 @@ describe('simulation of hosts and clients', function () {
     const program = join(root, 'test', 'simulation', 'simulate.ts')
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      [...FROM_SOURCES, program, '--depth', 'host', '--seed', '7'],
+      [WITH_SEED_OFFSET, program, '--depth', 'host', '--seed', '7'],
       { cwd: root },
     )
     expect(/trace hash (\w+)/.exec(stdout)?.[1]).to.equal(traceHash)

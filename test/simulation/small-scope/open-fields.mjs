@@ -2,7 +2,7 @@
  * A module hook of the small-scope search. It turns each private field `#name` of `lib/core` into an ordinary field
  * `__name` while the module is loaded.
  * So describe-state.ts can distinguish two states of a core. The files of the library stay as they are.
- *   node --import tsx --import ./test/simulation/small-scope/open-fields.mjs …
+ *   node --import ./test/simulation/small-scope/open-fields.mjs …
  */
 import { registerHooks } from 'node:module'
 
@@ -11,7 +11,6 @@ registerHooks({ load })
 function load(url, context, nextLoad) {
   const loaded = nextLoad(url, context)
   if (!/\/lib\/core\/.*\.ts/.test(url) || loaded.source === undefined || loaded.source === null) return loaded
-  // The compiled source has no blanks: `get#name()`.
   const text = typeof loaded.source === 'string' ? loaded.source : Buffer.from(loaded.source).toString()
-  return { ...loaded, source: text.replaceAll(/(?<=\w)#(?=\w)/g, ' #').replaceAll(/#(?=[a-zA-Z_])/g, '__') }
+  return { ...loaded, source: text.replaceAll(/#(?=[a-zA-Z_])/g, '__') }
 }

@@ -77,7 +77,7 @@ function bundleOnly(sources: ReadonlyMap<string, string>): Plugin {
       onResolve({ filter: /./ }, ({ kind, path, importer }) => {
         if (kind === 'entry-point') return undefined
         if (!path.startsWith('.')) return { path: import.meta.resolve(path), external: true }
-        const file = resolve(dirname(importer), path).replace(/\.js$/, '.ts')
+        const file = resolve(dirname(importer), path)
         return sources.has(file) ? { path: file } : { path: pathToFileURL(file).href, external: true }
       })
       onLoad({ filter: /./ }, ({ path }) => ({ contents: sources.get(path)!, loader: 'ts' }))

@@ -6,7 +6,6 @@ import { registerHooks } from 'node:module'
 
 const { TEST_SEED_OFFSET = '' } = process.env
 if (!/^\d*$/.test(TEST_SEED_OFFSET)) throw new Error(`TEST_SEED_OFFSET must be a whole number: ${TEST_SEED_OFFSET}`)
-// Later hooks run first, so this file is imported after compile-once.mjs.
 if (TEST_SEED_OFFSET !== '') registerHooks({ load })
 
 /** It reads the variable each time, because setup.ts clears that during a test that keeps its seed. */

@@ -17,7 +17,7 @@ describe('instanceof', () => {
   })
 
   it('recognises a ZooKeeperError of another copy of the package, and distinguishes its subclasses', async () => {
-    const copy = (await import(`${'../../../lib/model/errors.js'}?copy`)) as { ZooKeeperError: typeof ZooKeeperError }
+    const copy = (await import(`${'../../../lib/model/errors.ts'}?copy`)) as { ZooKeeperError: typeof ZooKeeperError }
     expect(copy.ZooKeeperError).not.to.equal(ZooKeeperError)
     const error = new copy.ZooKeeperError('NO_NODE', 'none')
     expect(error instanceof ZooKeeperError).to.equal(true)

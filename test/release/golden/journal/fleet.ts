@@ -1,5 +1,5 @@
 /**
- * The fleet whose store lies beside this file. `node --import tsx test/release/golden/journal/fleet.ts NAME` adds one.
+ * The fleet whose store lies beside this file. `node test/release/golden/journal/fleet.ts NAME` adds one.
  * It has crashed when only the journal had its last writes, which set `/count` to 1, 2 and 3.
  */
 import assert from 'node:assert'

@@ -1,6 +1,6 @@
 /**
  * The fleet whose table lies beside this file, as a dump. It has stopped, and `/count` is 3.
- * `node --import tsx test/release/golden/postgres/fleet.ts NAME` adds one.
+ * `node test/release/golden/postgres/fleet.ts NAME` adds one.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
