@@ -13,13 +13,7 @@ interface Step {
   readonly edits?: readonly (readonly [file: string, before: string, after: string])[]
 }
 
-export const steps: readonly Step[] = [
-  // The types of Node.js 26 make that method optional.
-  {
-    row: 'Programs on Node.js before 26',
-    edits: [['examples/main-job/member.ts', 'process.disconnect()', 'process.disconnect!()']],
-  },
-]
+export const steps: readonly Step[] = []
 
 /** What the comparison of the declarations reports, although no program of the former manual notices it. */
 export const unnoticed: readonly string[] = []
