@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { type FileHandle, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ZooKeeperError } from '../../model/errors.ts'
-import { renameEntry, syncDirectory, syncFile, withFile } from '../../storage/level/directory/durable-file.ts'
+import { renameEntry, syncDirectory, syncFile, withFile } from '../../platform/files/durable-file.ts'
 import type { Output } from '../output.ts'
 
 const BLOCK_LENGTH = 64 * 1024

@@ -8,10 +8,17 @@
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { PeerId } from '../../model/ids.ts'
+import {
+  hasEntry,
+  move,
+  removeFolder,
+  renameEntry,
+  syncDirectory,
+  writeAtomically,
+} from '../../platform/files/durable-file.ts'
+import type { FileLock } from '../../platform/files/file-lock.ts'
 import type { DataLocation, NoteName, Storage, StorageIdentity } from '../storage.ts'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.ts'
-import { hasEntry, move, removeFolder, renameEntry, syncDirectory, writeAtomically } from './directory/durable-file.ts'
-import type { FileLock } from './directory/file-lock.ts'
 import { encodeIdentity, readIdentity } from './directory/identity.ts'
 import { readNote, saveNote } from './directory/metadata-files.ts'
 import { METADATA_FILES, ownDirectory } from './directory/own-directory.ts'

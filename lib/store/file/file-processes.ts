@@ -11,15 +11,15 @@ import { randomInt, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { systemClock } from '../../platform/clock.ts'
-import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.ts'
 import {
   removeFile,
   removeFolder,
   syncDirectory,
   unlessMissing,
   writeDurably,
-} from '../../storage/level/directory/durable-file.ts'
-import type { FileLock } from '../../storage/level/directory/file-lock.ts'
+} from '../../platform/files/durable-file.ts'
+import type { FileLock } from '../../platform/files/file-lock.ts'
+import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.ts'
 import { isLockId, newLockId } from '../lock-id.ts'
 import type { ProcessRegistry, ProcessState } from '../store.ts'
 import { answerQuestions, type LifeSign, Questions } from './life-signs.ts'

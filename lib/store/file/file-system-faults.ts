@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { link, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { removeFile, syncDirectory } from '../../storage/level/directory/durable-file.ts'
+import { removeFile, syncDirectory } from '../../platform/files/durable-file.ts'
 
 /** By system call. Windows answers a link on FAT with EISDIR. */
 const LACKS: ReadonlyMap<string | undefined, readonly [lack: string, codes: readonly (string | undefined)[]]> = new Map(

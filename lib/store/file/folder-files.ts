@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { link, mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { removeFile, syncDirectory, writeDurably } from '../../storage/level/directory/durable-file.ts'
+import { removeFile, syncDirectory, writeDurably } from '../../platform/files/durable-file.ts'
 
 const NAMES = ['.gitignore', 'secret']
 

@@ -9,7 +9,7 @@
 import { lstat, mkdir, stat, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { kernelHere } from '../../storage/level/directory/kernel-id.ts'
+import { kernelHere } from '../../platform/files/kernel-id.ts'
 import { newLockId } from '../lock-id.ts'
 import type { ProcessLocks } from '../process-locks.ts'
 import type { ProcessState } from '../store.ts'

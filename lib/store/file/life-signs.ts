@@ -5,8 +5,8 @@
  */
 import { stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeFile, unlessMissing } from '../../platform/files/durable-file.ts'
 import { clearTimeout, setTimeout } from '../../platform/timers.ts'
-import { removeFile, unlessMissing } from '../../storage/level/directory/durable-file.ts'
 
 /** A process that is silent this long has ended. If it was only stalled, a session with the default timeout is over. */
 export const SILENT_MS = 10_000

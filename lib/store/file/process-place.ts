@@ -1,7 +1,7 @@
 /** Says from where a process uses a directory. A host and its containers may mount one directory in different ways. */
 import { createHash } from 'node:crypto'
 import { readlink, stat, statfs } from 'node:fs/promises'
-import { kernelHere } from '../../storage/level/directory/kernel-id.ts'
+import { kernelHere } from '../../platform/files/kernel-id.ts'
 
 /** Both are words without blanks. */
 export interface ProcessPlace {

@@ -2,8 +2,8 @@
 import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { unlessMissing } from '../../storage/level/directory/durable-file.ts'
-import { isOtherFile } from '../../storage/level/directory/other-file.ts'
+import { unlessMissing } from '../../platform/files/durable-file.ts'
+import { isOtherFile } from '../../platform/files/other-file.ts'
 
 /** Gives a function that says what has happened to that folder since this call. It rejects if it cannot tell. */
 export async function watchProject(storeUrl: string): Promise<() => Promise<string | undefined>> {

@@ -4,8 +4,8 @@ import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { jsonOf } from '../../../dist/modules/lib/client/folder/file-formats.js'
+import { lockFile } from '../../../dist/modules/lib/platform/files/file-lock.js'
 import { LocalSockets } from '../../../dist/modules/lib/start/local-sockets.js'
-import { lockFile } from '../../../dist/modules/lib/storage/level/directory/file-lock.js'
 import { free, takeAll } from './descriptors-taken.mjs'
 
 const [folder] = process.argv.slice(2)

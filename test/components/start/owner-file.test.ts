@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'chai'
+import { lockFile } from '../../../lib/platform/files/file-lock.ts'
 import { HELD } from '../../../lib/storage/level/directory/directory-lock.ts'
 import { isHeldByFormerProcess, writeOwner } from '../../../lib/storage/level/directory/directory-owner.ts'
-import { lockFile } from '../../../lib/storage/level/directory/file-lock.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
 const FIELDS = '"pid":4194305,"opener":"app.js:3","directory":"/data","host":"shop","born":"0","held":"1:2"'

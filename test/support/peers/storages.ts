@@ -33,5 +33,5 @@ export async function checkpoint(dataDir: string, ensemble: string, id = 1): Pro
   await storage.close()
 }
 
+export { lockFile } from '../../../lib/platform/files/file-lock.ts'
 export { HELD } from '../../../lib/storage/level/directory/directory-lock.ts'
-export { lockFile } from '../../../lib/storage/level/directory/file-lock.ts'

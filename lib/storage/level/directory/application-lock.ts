@@ -4,10 +4,10 @@
  * tells the next peer on the directory to leave those sessions alone (S14). It keeps no peer out.
  */
 import path from 'node:path'
+import { hasEntry } from '../../../platform/files/durable-file.ts'
+import { type FileLock, lockFile } from '../../../platform/files/file-lock.ts'
+import { inheritOwner } from '../../../platform/files/file-owner.ts'
 import { asStorageError } from '../leveldb/fail-stop.ts'
-import { hasEntry } from './durable-file.ts'
-import { type FileLock, lockFile } from './file-lock.ts'
-import { inheritOwner } from './file-owner.ts'
 import { locateData } from './own-directory.ts'
 
 const FILE = 'application'

@@ -10,7 +10,14 @@
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, removeFile, removeFolder, renameEntry, syncDirectory, writeAtomically } from './durable-file.ts'
+import {
+  hasEntry,
+  removeFile,
+  removeFolder,
+  renameEntry,
+  syncDirectory,
+  writeAtomically,
+} from '../../../platform/files/durable-file.ts'
 
 const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */

@@ -9,6 +9,14 @@
 
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.ts'
+import {
+  hasEntry,
+  removeFile,
+  syncDirectory,
+  writeAtomically,
+  writeDurably,
+} from '../../../platform/files/durable-file.ts'
+import type { FileLock } from '../../../platform/files/file-lock.ts'
 import type { StorageIdentity } from '../../storage.ts'
 import { Database, damagedFiles, openDatabase, openFailure, requireLabel } from '../leveldb/database.ts'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.ts'
@@ -17,8 +25,6 @@ import { blankOldBlocks, checkTables, rollBackTornEdit } from '../leveldb/table-
 import { decodeCheckpoint } from '../tree/checkpoint-record.ts'
 import { isLocked, lockDirectory } from './directory-lock.ts'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.ts'
-import { hasEntry, removeFile, syncDirectory, writeAtomically, writeDurably } from './durable-file.ts'
-import type { FileLock } from './file-lock.ts'
 import { encodeIdentity, readIdentity } from './identity.ts'
 import { FIRST_START } from './own-directory.ts'
 import { adoptRestored } from './restored-data.ts'

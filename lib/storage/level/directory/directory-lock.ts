@@ -7,11 +7,11 @@
  */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
+import { type FileLock, lockFile } from '../../../platform/files/file-lock.ts'
+import { inheritOwner, makeFolder, restoreOwnerLater } from '../../../platform/files/file-owner.ts'
 import { levelCause } from '../leveldb/fail-stop.ts'
 import { loadLevel } from '../leveldb/load-level.ts'
 import type { Level } from '../leveldb/native-level.ts'
-import { type FileLock, lockFile } from './file-lock.ts'
-import { inheritOwner, makeFolder, restoreOwnerLater } from './file-owner.ts'
 
 /** Relative to a data directory. */
 export const HELD = path.join('lock', 'held')

@@ -9,10 +9,10 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import path from 'node:path'
+import { lockFile } from '../../../platform/files/file-lock.ts'
+import { BOOT_ID, kernelHere } from '../../../platform/files/kernel-id.ts'
 import { hasApplication } from './application-lock.ts'
 import { HELD } from './directory-lock.ts'
-import { lockFile } from './file-lock.ts'
-import { BOOT_ID, kernelHere } from './kernel-id.ts'
 import { locateData } from './own-directory.ts'
 
 /** Earlier releases write only the first two fields. */

@@ -8,8 +8,15 @@
  */
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { removeFile, renameEntry, syncDirectory, syncFile, unlessMissing, withFile } from './durable-file.ts'
-import { inheritOwner } from './file-owner.ts'
+import {
+  removeFile,
+  renameEntry,
+  syncDirectory,
+  syncFile,
+  unlessMissing,
+  withFile,
+} from '../../../platform/files/durable-file.ts'
+import { inheritOwner } from '../../../platform/files/file-owner.ts'
 import { INODE } from './own-directory.ts'
 
 const UNKNOWN = '0'

@@ -6,9 +6,9 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.ts'
+import { writeAtomically } from '../../../platform/files/durable-file.ts'
 import type { NoteName } from '../../storage.ts'
 import { asStorageError } from '../leveldb/fail-stop.ts'
-import { writeAtomically } from './durable-file.ts'
 import { checksumOf } from './identity.ts'
 import { locateData, ownDirectory } from './own-directory.ts'
 

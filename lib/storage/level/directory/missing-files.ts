@@ -8,10 +8,10 @@
 import type { BigIntStats } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { isOtherFile } from '../../../platform/files/other-file.ts'
 import type { Database } from '../leveldb/database.ts'
 import { numbered } from '../leveldb/table-check.ts'
 import { numberOf } from '../leveldb/write-ahead-backup.ts'
-import { isOtherFile } from './other-file.ts'
 
 export interface MissingFile {
   readonly file: string

@@ -8,9 +8,9 @@
 import { chmod, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.ts'
+import { syncDirectory } from '../../../platform/files/durable-file.ts'
+import { makeFolder } from '../../../platform/files/file-owner.ts'
 import { noteNames, type StorageIdentity } from '../../storage.ts'
-import { syncDirectory } from './durable-file.ts'
-import { makeFolder } from './file-owner.ts'
 import { readIdentity } from './identity.ts'
 
 const PRIVATE = 0o700

@@ -6,7 +6,7 @@
  */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, move, removeFolder } from './durable-file.ts'
+import { hasEntry, move, removeFolder } from '../../../platform/files/durable-file.ts'
 import { METADATA_FILES } from './own-directory.ts'
 
 export const RESTORED = 'restored'

@@ -15,7 +15,6 @@ import { coverageAfter, type KeptSubtree } from '../../../model/tree/history-cov
 import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../../model/tree/history-piece.ts'
 import type { ReplicaChanges } from '../../../model/tree/replica-image.ts'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.ts'
-import { adopted, type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.ts'
 import {
   removeFolder,
   renameEntry,
@@ -23,7 +22,8 @@ import {
   syncFile,
   unlessMissing,
   withFile,
-} from '../directory/durable-file.ts'
+} from '../../../platform/files/durable-file.ts'
+import { adopted, type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.ts'
 import type { SizedRange } from '../leveldb/compactor.ts'
 import { clearSlowly, type Database, openDatabase, writeBatch } from '../leveldb/database.ts'
 import { allKeys } from '../leveldb/keys.ts'

@@ -5,7 +5,7 @@
  * - A compaction writes before it deletes, and a full disk stops LevelDB. So a slice begins only if it has space.
  * docs/internals/format.md "Compaction". Source: LevelDB db/db_impl.cc, db/version_set.cc.
  */
-import { volumeOf } from '../directory/volume-size.ts'
+import { volumeOf } from '../../../platform/files/volume-size.ts'
 import { type Database, writeBatch } from './database.ts'
 import { allKeys, type KeyRange, unusedKeyAfter } from './keys.ts'
 

@@ -9,7 +9,7 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { syncFile, withFile } from '../directory/durable-file.ts'
+import { syncFile, withFile } from '../../../platform/files/durable-file.ts'
 import { Malformed } from './byte-reader.ts'
 import { LABEL_KEY } from './keys.ts'
 import { type Manifest, readManifest, type TableRecord } from './manifest.ts'

@@ -11,7 +11,7 @@
 import { copyFile, link, mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.ts'
-import { hasEntry, removeFolder, renameEntry, syncDirectory } from '../directory/durable-file.ts'
+import { hasEntry, removeFolder, renameEntry, syncDirectory } from '../../../platform/files/durable-file.ts'
 import type { Manifest } from './manifest.ts'
 import { currentManifest, numbered } from './table-check.ts'
 import { type Entries, firstNotApplied, newestOperationIn } from './write-ahead-file.ts'

@@ -5,7 +5,7 @@
  * - When `around` resolves, the file that the write went to has a durable name.
  * - Most writes pay nothing. The directory is listed only during a compaction, or when LevelDB's buffer may be full.
  */
-import { syncDirectory } from '../directory/durable-file.ts'
+import { syncDirectory } from '../../../platform/files/durable-file.ts'
 import { numberOf, writeAheadFilesOf } from './write-ahead-backup.ts'
 
 /** Upper limit for an entry's overhead in LevelDB's buffer: lengths, sequence number and skip-list node. */

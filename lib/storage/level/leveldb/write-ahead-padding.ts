@@ -7,7 +7,7 @@
  * Source: LevelDB util/env_posix.cc, db/log_reader.cc.
  */
 import path from 'node:path'
-import { withFile } from '../directory/durable-file.ts'
+import { withFile } from '../../../platform/files/durable-file.ts'
 import { numbered } from './table-check.ts'
 
 export const PADDING_BYTES = 256 * 1024

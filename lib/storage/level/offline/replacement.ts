@@ -11,7 +11,7 @@ import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.ts'
 import { ZooKeeperError } from '../../../model/errors.ts'
-import { hasEntry, move, removeFolder, syncDirectory, writeAtomically } from '../directory/durable-file.ts'
+import { hasEntry, move, removeFolder, syncDirectory, writeAtomically } from '../../../platform/files/durable-file.ts'
 import { METADATA_FILES, RECOVERING } from '../directory/own-directory.ts'
 
 /** In `recovering/`: the plan, written when the new directory is complete. */

@@ -10,7 +10,7 @@
 import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { isShortage } from '../../../platform/descriptors.ts'
+import { isShortage } from '../descriptors.ts'
 
 export interface FileLock {
   release(): Promise<void>
