@@ -325,7 +325,7 @@ function withoutClose(store: Store): Store {
     write: (...given) => store.write(...given),
     delete: (...given) => store.delete(...given),
     hasObject: store.hasObject?.bind(store),
-    wasUnavailable: () => store.wasUnavailable?.() ?? false,
+    traits: store.traits,
   }
 }
 

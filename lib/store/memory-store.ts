@@ -34,7 +34,7 @@ export class MemoryStore {
     }
     return {
       maxBytes: this.#maxBytes,
-      isInMemory: true,
+      traits: { isInMemory: true },
       read: async (name, signal) => {
         check(name, signal)
         const object = this.#objects.get(name)

@@ -10,7 +10,7 @@ import { blockingCause, type HealthCause } from '../../model/health-causes.ts'
 import { bootstrapIdField, bootstrapIdOf, originOf } from '../../model/members/lineage.ts'
 import { RECORD_READ_MS, RECORD_REPAIR_MS } from '../../model/timing.ts'
 import { formatZxid, ZERO } from '../../model/zxid.ts'
-import type { StoredBackup } from '../../store/stored-backups.ts'
+import type { StoredBackup } from '../../store/backup-reader.ts'
 import type { Found } from './fleet-store.ts'
 import { type FleetRecord, relationOf } from './record.ts'
 

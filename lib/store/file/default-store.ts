@@ -51,7 +51,10 @@ export async function inDefaultFolder(store: Store, url: string, fleets: FleetsO
       register: signal => inProject(async () => (folder.own = await store.processes!.register(signal))),
       stateOf: id => inProject(() => folder.stateOf(id)),
     },
-    runningFleets: { announce: () => fleets.announce(), isOnThisHost: () => fleets.isOnThisHost(), folder },
+    traits: {
+      ...store.traits,
+      runningFleets: { announce: () => fleets.announce(), isOnThisHost: () => fleets.isOnThisHost(), folder },
+    },
   }
 }
 

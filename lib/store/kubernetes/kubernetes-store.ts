@@ -69,7 +69,7 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
       )
     },
 
-    wasUnavailable: () => api.wasUnavailable,
+    traits: { wasUnavailable: () => api.wasUnavailable },
     close: async () => api.close(),
   }
 }

@@ -8,12 +8,13 @@
 import { randomUUID } from 'node:crypto'
 import { Socket } from 'node:net'
 import { promisify } from 'node:util'
-import { reasonIn } from '../../model/errors.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { onAbort, waitFor } from '../../platform/waits.ts'
 import { checkName } from '../object-name.ts'
 import { type PostgresPool, type PostgresResult, requireOptional } from '../optional-package.ts'
 import type { Store, StoredObject } from '../store.ts'
+import { POSTGRES_TRAITS } from '../store-url.ts'
+import { explain, hasState, READ_ONLY, ROLLED_BACK, unlessNoTable } from './postgres-errors.ts'
 import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.ts'
 
 /** A call that hangs must leave room for its repeat, and for the record. At rest, one or two stay open. */
@@ -23,15 +24,9 @@ const CONNECT_MS = 4500
 const CLOSE_MS = 250
 const ATTEMPTS_MAX = 4
 
-const [NO_TABLE, NO_RIGHT, READ_ONLY, ROLLED_BACK] = ['42P01', '42501', '25006', '40001']
-const TO_CREATE =
-  'Let the owner of the database run: create schema if not exists vivarium; grant all on schema vivarium to ROLE'
-const TO_USE =
-  'The role needs the right to connect, and: grant usage on schema vivarium to ROLE; ' +
-  'grant select, insert, update, delete on vivarium.objects to ROLE. A client needs only select'
-
 export class PostgresStore implements Store {
   readonly maxBytes = 16 * 1024 * 1024
+  readonly traits = POSTGRES_TRAITS
   readonly #fleet: string
   readonly #pool: PostgresPool
   readonly #sockets = new Set<Socket>()
@@ -147,27 +142,4 @@ export class PostgresStore implements Store {
     this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)))
     return socket
   }
-}
-
-function hasState(error: unknown, state: string): boolean {
-  return (error as { code?: unknown } | undefined)?.code === state
-}
-
-function unlessNoTable(error: unknown): undefined {
-  if (!hasState(error, NO_TABLE)) throw error
-}
-
-function explain(cause: unknown, sql: string): unknown {
-  const advice = adviceFor(cause, sql)
-  return advice === undefined ? cause : new Error(`PostgreSQL: ${reasonIn(cause)}. ${advice}`, { cause })
-}
-
-function adviceFor(error: unknown, sql: string): string | undefined {
-  if (hasState(error, READ_ONLY)) return 'The URL must lead to the primary, with a role that may write'
-  if (hasState(error, NO_RIGHT)) return sql === CREATE ? TO_CREATE : TO_USE
-  if (/CERT|SIGNATURE/.test(String((error as { code?: unknown } | undefined)?.code)))
-    return 'Add sslrootcert=FILE to the URL, with the certificate of your provider. Or accept any: sslmode=no-verify'
-  // The application may turn TLS on in its code, or its driver may try TLS by itself.
-  if (/no encryption|SSL off|(?:SSL|TLS) required/.test(reasonIn(error))) return 'Add sslmode=verify-full to the URL'
-  return undefined
 }

@@ -1,9 +1,14 @@
-/** Tells the refusals of PostgreSQL that an operator has to remove from the failures that pass. */
+/** Tells the refusals of a store that an operator has to remove from the failures that pass. */
 import { causesOf } from './lack-of-room.ts'
 
-/** A wrong password, no rule in pg_hba.conf, no such database, a missing right, a replica, an untrusted certificate. */
-const REFUSAL = /^(?:28P01|28000|3D000|42501|25006)$|CERT|SIGNATURE/
+/** From an adapter, such as for a wrong password or a missing right. */
+export class StoreRefusal extends Error {}
 
 export function isRefusal(error: unknown): boolean {
-  return causesOf(error).some(({ code }) => typeof code === 'string' && REFUSAL.test(code))
+  return causesOf(error).some(each => each instanceof StoreRefusal || isUntrusted(each))
+}
+
+/** Whether Node.js has refused the certificate of a server. */
+export function isUntrusted(error: unknown): boolean {
+  return /CERT|SIGNATURE/.test(String((error as { code?: unknown } | undefined)?.code))
 }

@@ -16,21 +16,15 @@ import { type Clock, systemClock } from '../../platform/clock.ts'
 import { systemRandom } from '../../platform/random.ts'
 import { checkName } from '../object-name.ts'
 import { requireOptional } from '../optional-package.ts'
-import type { ServerTraits, Store, StoredObject } from '../store.ts'
+import type { ServerTraits, Store, StoredObject, StoreTraits } from '../store.ts'
 import { HttpError, Throttle } from '../throttle.ts'
-import { openClient, type S3Connection } from './s3-client.ts'
+import { S3Connection } from './s3-client.ts'
 import { ReplacedVersions, type Scratch, type Version } from './s3-versions.ts'
 
 /** A concurrent write, R2's rate limit, and that of the other servers. */
 const REPEATED = [409, 429, 503]
 const TO_READ = 's3:GetObject and s3:ListBucket'
 const LARGE_BYTES = 32 * 1024
-/** Amazon refuses a time that is off by 15 minutes. Far smaller corrections come from the delay of an answer. */
-const CORRECTION_MS_MIN = 60_000
-/** Servers refuse old credentials with these. The answer to a HEAD does not name its reason. */
-const OF_CREDENTIALS = [400, 401, 403]
-/** Reading the credentials may run a program, or call a service. */
-const RENEW_MS = 2000
 /** A server keeps throttling if so many calls have met its rate limit within this time. */
 const THROTTLED = { calls: 5, ms: 60_000 }
 
@@ -46,16 +40,12 @@ interface Write {
 
 export class S3Store implements Store {
   readonly maxBytes = 16 * 1024 * 1024
-  readonly serverTraits: ServerTraits
+  readonly traits: StoreTraits & { readonly server: ServerTraits }
   readonly #sdk = requireOptional('@aws-sdk/client-s3', 'a store at s3://')
-  readonly #opening: Promise<S3Connection>
-  /** Set by the first request, and replaced for new credentials. */
-  #client!: S3.S3Client
-  #renewal: { readonly at: number; readonly done: Promise<void> } | undefined
+  readonly #connection: S3Connection
   readonly #clock: Clock
   readonly #bucket: string
   readonly #prefix: string
-  #isAmazon = false
   readonly #throttle: Throttle
   /** Some releases of Ceph, and Spaces, match an ETag only without its quotes. The first accepted write tells. */
   #tagForm: Form | undefined
@@ -72,7 +62,7 @@ export class S3Store implements Store {
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }, clock = systemClock()) {
     this.#throttle = new Throttle(clock, systemRandom(), REPEATED)
     this.#clock = clock
-    this.serverTraits = this.#traits()
+    this.traits = { server: this.#serverTraits(), wasUnavailable: () => this.#throttle.wasUnavailable }
     this.#versions = new ReplacedVersions(
       {
         hasVersioning: signal => this.#hasVersioning(signal),
@@ -85,13 +75,13 @@ export class S3Store implements Store {
     )
     this.#bucket = bucket
     this.#prefix = prefix
-    this.#opening = openClient(this.#sdk)
+    this.#connection = new S3Connection(this.#sdk, clock)
   }
 
   read(name: string, abortSignal: AbortSignal): Promise<StoredObject | undefined> {
     return this.#send(TO_READ, abortSignal, async () => {
       const command = new this.#sdk.GetObjectCommand(this.#locate(name))
-      const found = await this.#client.send(command, { abortSignal }).catch(unlessMissing)
+      const found = await this.#connection.client.send(command, { abortSignal }).catch(unlessMissing)
       if (found) this.#saw(name, found)
       return found && { data: await found.Body!.transformToByteArray(), version: versionIn(found.ETag) }
     })
@@ -126,14 +116,9 @@ export class S3Store implements Store {
     return (await this.#send(TO_READ, abortSignal, () => this.#bareTag({ name, abortSignal }))) !== undefined
   }
 
-  wasUnavailable(): boolean {
-    return this.#throttle.wasUnavailable
-  }
-
   async close(): Promise<void> {
     await this.#versions.close()
-    const { client } = await this.#opening
-    client.destroy()
+    await this.#connection.close()
   }
 
   async #put(write: Write, form: Form): Promise<string | undefined> {
@@ -145,7 +130,7 @@ export class S3Store implements Store {
       try {
         const { ETag, VersionId } = await this.#sendPut(write, form)
         if (form !== 'absent') this.#tagForm = form
-        if (!this.#isAmazon) this.#versions.wrote(name, bare(versionIn(ETag)), VersionId, before)
+        if (!this.#connection.isAmazon) this.#versions.wrote(name, bare(versionIn(ETag)), VersionId, before)
         return versionIn(ETag)
       } catch (error) {
         if (statusOf(error) === 503) codesOf503.push((error as Error).name)
@@ -167,8 +152,9 @@ export class S3Store implements Store {
     const condition =
       form === 'absent' ? { IfNoneMatch: '*' } : { IfMatch: form === 'bare' ? bare(expected!) : expected }
     const command = new this.#sdk.PutObjectCommand({ ...this.#locate(name), ...condition, Body: data })
-    if (!this.#isAmazon) command.middlewareStack.add(closeAfterRefusal, { step: 'deserialize', priority: 'low' })
-    return this.#client.send(command, { abortSignal })
+    if (!this.#connection.isAmazon)
+      command.middlewareStack.add(closeAfterRefusal, { step: 'deserialize', priority: 'low' })
+    return this.#connection.client.send(command, { abortSignal })
   }
 
   /** Whether a write need not be sent. Under a rate limit, it would delay the write that can succeed. */
@@ -185,7 +171,9 @@ export class S3Store implements Store {
   /** Undefined if there is no such object. */
   async #bareTag({ name, abortSignal }: Pick<Write, 'name' | 'abortSignal'>): Promise<string | undefined> {
     try {
-      const found = await this.#client.send(new this.#sdk.HeadObjectCommand(this.#locate(name)), { abortSignal })
+      const found = await this.#connection.client.send(new this.#sdk.HeadObjectCommand(this.#locate(name)), {
+        abortSignal,
+      })
       this.#saw(name, found)
       return bare(versionIn(found.ETag))
     } catch (error) {
@@ -195,9 +183,7 @@ export class S3Store implements Store {
   }
 
   async #send<T>(permissions: string, signal: AbortSignal, request: (isRetry: boolean) => Promise<T>): Promise<T> {
-    const { client, isAmazon } = await this.#opening
-    this.#client ??= client
-    this.#isAmazon = isAmazon
+    await this.#connection.opened
     let isThrottled = false
     const explain = (error: unknown) => {
       const explained = this.#explain(error, permissions)
@@ -208,47 +194,7 @@ export class S3Store implements Store {
       }
       return Promise.reject(explained)
     }
-    const attempt = (isRetry: boolean) => () => this.#withServerTime(() => request(isRetry).catch(explain))
-    return this.#throttle.send(isRetry => this.#withNewCredentials(attempt(isRetry)), signal)
-  }
-
-  /** Repeats a refused request if the credentials have changed since they were read. */
-  async #withNewCredentials<T>(request: () => Promise<T>): Promise<T> {
-    const used = this.#client
-    try {
-      return await request()
-    } catch (error) {
-      const isRefused = error instanceof HttpError && OF_CREDENTIALS.includes(error.status)
-      if (!isRefused && (error as Error).name !== 'CredentialsProviderError') throw error
-      const at = this.#clock.now()
-      if (this.#client === used && (this.#renewal === undefined || at >= this.#renewal.at + RENEW_MS))
-        this.#renewal = { at, done: this.#renew(used) }
-      await this.#renewal?.done
-      if (this.#client === used) throw error
-      return request()
-    }
-  }
-
-  async #renew(old: S3.S3Client): Promise<void> {
-    const next = await (await this.#opening).renew(old)
-    if (next !== undefined && this.#client === old) this.#client = next
-  }
-
-  /**
-   * Repeats a request that was signed with a wrong time. The SDK takes the server's time from each answer.
-   * - Only a 403 is repeated, because that has had no effect. The answer to a HEAD does not name its reason.
-   * - The SDK's own `clockSkewCorrected` is missing when this machine's clock has been set right again.
-   */
-  async #withServerTime<T>(request: () => Promise<T>): Promise<T> {
-    const { config } = this.#client
-    const offsetMs = config.systemClockOffset
-    try {
-      return await request()
-    } catch (error) {
-      const isCorrected = Math.abs(config.systemClockOffset - offsetMs) >= CORRECTION_MS_MIN
-      if (isCorrected && error instanceof HttpError && error.status === 403) return request()
-      throw error
-    }
+    return this.#throttle.send(isRetry => this.#connection.renewing(() => request(isRetry).catch(explain)), signal)
   }
 
   async #examine(signal: AbortSignal): Promise<void> {
@@ -266,7 +212,7 @@ export class S3Store implements Store {
     )
     this.#refusesMissing = written === undefined
     if (written === undefined) return
-    if (!this.#isAmazon) this.#versions.wrote(write.name, bare(versionIn(written.ETag)), written.VersionId)
+    if (!this.#connection.isAmazon) this.#versions.wrote(write.name, bare(versionIn(written.ETag)), written.VersionId)
     await this.delete(write.name, abortSignal)
   }
 
@@ -274,7 +220,7 @@ export class S3Store implements Store {
     return this.#throttledAt.length === THROTTLED.calls && this.#clock.now() < this.#throttledAt[0]! + THROTTLED.ms
   }
 
-  #traits(): ServerTraits {
+  #serverTraits(): ServerTraits {
     const [store, bucket] = [this, `the bucket ${this.#bucket}`]
     return {
       examine: signal => this.#examine(signal),
@@ -292,7 +238,7 @@ export class S3Store implements Store {
 
   /** Amazon takes any number of versions, and a lifecycle rule expires them without a request for each. */
   #saw(name: string, { ETag, VersionId }: Pick<S3.HeadObjectOutput, 'ETag' | 'VersionId'>): void {
-    if (!this.#isAmazon) this.#versions.saw(name, bare(versionIn(ETag)), VersionId)
+    if (!this.#connection.isAmazon) this.#versions.saw(name, bare(versionIn(ETag)), VersionId)
   }
 
   #before(name: string, tag: string | undefined) {
@@ -301,7 +247,7 @@ export class S3Store implements Store {
 
   #hasVersioning(abortSignal: AbortSignal): Promise<boolean | undefined> {
     const command = new this.#sdk.GetBucketVersioningCommand({ Bucket: this.#bucket })
-    return this.#client.send(command, { abortSignal }).then(
+    return this.#connection.client.send(command, { abortSignal }).then(
       ({ Status }) => Boolean(Status),
       // This right is optional, because the test with an object tells too.
       error => (statusOf(error) === 501 ? false : undefined),
@@ -322,14 +268,16 @@ export class S3Store implements Store {
   /** Resolves with the id of the delete marker, if the server has made one. */
   async #deleteObject(name: string, abortSignal: AbortSignal): Promise<string | undefined> {
     const deleted = await this.#send('s3:DeleteObject', abortSignal, () =>
-      this.#client.send(new this.#sdk.DeleteObjectCommand(this.#locate(name)), { abortSignal }).catch(unlessMissing),
+      this.#connection.client
+        .send(new this.#sdk.DeleteObjectCommand(this.#locate(name)), { abortSignal })
+        .catch(unlessMissing),
     )
     return deleted?.VersionId
   }
 
   async #deleteVersion({ name, id }: Version, abortSignal: AbortSignal): Promise<void> {
     await this.#send('s3:DeleteObjectVersion', abortSignal, () =>
-      this.#client
+      this.#connection.client
         .send(new this.#sdk.DeleteObjectCommand({ ...this.#locate(name), VersionId: id }), { abortSignal })
         .catch(error => (statusOf(error) === 404 ? undefined : Promise.reject(error))),
     )

@@ -36,7 +36,7 @@ describe('the directory of a store', () => {
 
   it('ends an open object when a copy takes its place, so that no journal goes on in the old one', async () => {
     await store.write('a', data, undefined, signal)
-    const object = await store.inPlace!.open('a')
+    const object = await store.traits!.inPlace!.open('a')
     try {
       expect(await object.exists()).to.equal(true)
       await rename(folder, `${folder}.old`)

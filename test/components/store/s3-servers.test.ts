@@ -26,7 +26,7 @@ async function open(behaviour: Behaviour) {
     clock,
     store,
     check: () => checkConditionalWrites(store, { clock: new VirtualClock(), signal }),
-    examine: () => store.serverTraits.examine(signal),
+    examine: () => store.traits.server.examine(signal),
     read: async () => (await store.read('a', signal))!,
     write: (text: string, expected?: string) => store.write('a', Buffer.from(text), expected, signal),
   }
@@ -83,7 +83,7 @@ describe('the store at s3://', () => {
       using bucket = await open({ first: refusal(status, 'SlowDown') })
       const ofPeer = await openPeerStore({ store: bucket.store, leaseMs: 20_000, logger: new Heard() })
       await bucket.check()
-      expect(ofPeer.wasUnavailable?.()).to.equal(status >= 500)
+      expect(ofPeer.traits?.wasUnavailable?.()).to.equal(status >= 500)
     })
 
   it('waits for Retry-After', async () => {
@@ -145,7 +145,7 @@ describe('the requests of the store at s3://', () => {
   for (const limit of [refusal(429, 'TooManyRequests'), refusal(503, 'SlowDown')])
     it(`show that a server keeps throttling by ${limit.status}, until it has stopped for a minute`, async () => {
       using bucket = await open({ limit })
-      const { serverTraits } = bucket.store
+      const { server: serverTraits } = bucket.store.traits
       await bucket.check()
       await bucket.examine()
       let version = await bucket.write('second', await bucket.write('first'))

@@ -23,7 +23,7 @@ async function open(behaviour: Behaviour) {
   }
   async function start(): Promise<void> {
     await checkConditionalWrites(store, { clock, signal })
-    await store.serverTraits.examine(signal)
+    await store.traits.server.examine(signal)
   }
   /** The kinds of the versions of the object, oldest first. */
   const kinds = () => (bucket.objects.get('a') ?? []).map(({ id, body }) => (body ? id.replace(/\d+/, '') : 'marker'))
@@ -66,7 +66,7 @@ describe('the store at s3://, in a bucket with versioning', () => {
     await bucket.rewrite(1)
     behaviour.versioning = 'suspended'
     await bucket.rewrite(1)
-    await bucket.store.serverTraits.examine(signal)
+    await bucket.store.traits.server.examine(signal)
     behaviour.versioning = 'enabled'
     await bucket.rewrite(5)
     await bucket.store.close()
@@ -99,10 +99,10 @@ describe('the store at s3://, in a bucket with versioning', () => {
         clock.advanceSync(1000)
         check()
       })
-    await later(() => expect(store.serverTraits.keptVersions).to.include({ isForbidden: false }))
+    await later(() => expect(store.traits.server.keptVersions).to.include({ isForbidden: false }))
     expect(bucket.kinds()).to.eql(['v', 'marker'])
     behaviour.refuses = undefined
-    await later(() => expect([bucket.kinds(), store.serverTraits.keptVersions]).to.eql([[], undefined]))
+    await later(() => expect([bucket.kinds(), store.traits.server.keptVersions]).to.eql([[], undefined]))
   })
 
   it('deletes nothing for a write that is refused, or has no answer', async () => {
@@ -122,7 +122,7 @@ describe('the store at s3://, in a bucket with versioning', () => {
   it('knows after its start that it lacks the right, and writes go on', async () => {
     using bucket = await open({ versioning: 'enabled', refuses: withoutVersionDeletes })
     await bucket.start()
-    const { isForbidden, message } = bucket.store.serverTraits.keptVersions!
+    const { isForbidden, message } = bucket.store.traits.server.keptVersions!
     expect([isForbidden, message.includes('s3:DeleteObjectVersion')]).to.eql([true, true])
     await bucket.rewrite(3)
     await bucket.store.close()
@@ -139,6 +139,6 @@ describe('the store at s3://, in a bucket with versioning', () => {
       await bucket.rewrite(10)
       await bucket.store.close()
       expect([...bucket.objects.keys()]).to.eql(['check', 'a'])
-      expect(bucket.store.serverTraits.keptVersions).to.equal(undefined)
+      expect(bucket.store.traits.server.keptVersions).to.equal(undefined)
     })
 })

@@ -119,7 +119,7 @@ describe('EncryptedStore', () => {
 
   it('closes an object that opens after its call was aborted', async () => {
     const [opening, closed, stop] = [Promise.withResolvers(), Promise.withResolvers<void>(), new AbortController()]
-    const store = encrypted({ ...raw, inPlace: { open: () => opening.promise } as never })
+    const store = encrypted({ ...raw, traits: { inPlace: { open: () => opening.promise } as never } })
     const aborted = refused(store.openInPlace('a', stop.signal), 'ABORTED')
     stop.abort()
     await aborted

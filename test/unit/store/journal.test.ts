@@ -2,7 +2,8 @@ import { Readable } from 'node:stream'
 import { expect } from 'chai'
 import { ZERO, zxid } from '../../../lib/model/zxid.ts'
 import { compress, concatenated } from '../../../lib/store/backup-parts.ts'
-import { MemoryStore, type Store } from '../../../lib/store/index.ts'
+import { MemoryStore } from '../../../lib/store/index.ts'
+import type { InPlaceWrites } from '../../../lib/store/store.ts'
 import { StoredBackups } from '../../../lib/store/stored-backups.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 import { encrypted, OLD, signal } from './stores.ts'
@@ -10,7 +11,7 @@ import { encrypted, OLD, signal } from './stores.ts'
 const [FIRST, NEXT] = ['first', '0x100000005-000000000000<first']
 
 /** Its journals take no frames. */
-const inPlace: Store['inPlace'] = {
+const inPlace: InPlaceWrites = {
   open: async () => ({ write: async () => {}, exists: async () => true, close: async () => {} }),
   hasVersion: async () => false,
   freeBytes: async () => Number.POSITIVE_INFINITY,
@@ -27,7 +28,8 @@ describe('the index of two leaders', () => {
 
   beforeEach(async () => {
     const [shared, clock] = [new MemoryStore({ maxBytes: 16_384 }), new VirtualClock()]
-    const open = () => new StoredBackups(encrypted(Object.assign(shared.open(), { inPlace }), [OLD], clock), clock)
+    const open = () =>
+      new StoredBackups(encrypted(Object.assign(shared.open(), { traits: { inPlace } }), [OLD], clock), clock)
     former = open()
     next = open()
     await base(former, 5)

@@ -4,7 +4,7 @@
  * by at most the changes.
  */
 import type { DataTree } from '../../../core/tree/data-tree.ts'
-import type { LayeredBackup } from '../../../store/stored-backups.ts'
+import type { LayeredBackup } from '../../../store/backup-reader.ts'
 
 /** The Stat and ACL of a usual znode. */
 const ZNODE_BYTES = 48

@@ -74,7 +74,7 @@ export class JournalKeeper {
 
   /** Call it on a serving leader, after each upload. It opens, replaces or drops the journal, beside later uploads. */
   review(signal: AbortSignal): void {
-    const { inPlace } = this.#context.store.objects
+    const { inPlace } = this.#context.store.objects.traits
     if (inPlace === undefined && this.#context.store.backups.journal.id === undefined) return
     this.#reviewing ??= this.#review(signal)
       .catch(error => (signal.aborted ? undefined : this.#failed(error)))
@@ -125,7 +125,7 @@ export class JournalKeeper {
 
   async #hasRoom(signal: AbortSignal): Promise<boolean> {
     const { backups, objects } = this.#context.store
-    if (objects.inPlace === undefined || backups.isShortOfRoom) return false
+    if (objects.traits.inPlace === undefined || backups.isShortOfRoom) return false
     const spare = (this.#writer ? SPARE.toKeep : SPARE.toOpen) * backups.journal.bytes
     return (await objects.freeBytes(signal)) >= spare + 2 * (this.#uploader.latest?.bytes ?? 0)
   }

@@ -4,7 +4,8 @@
  */
 import { bootstrapIdOf } from '../../../model/members/lineage.ts'
 import type { DynamicConfig } from '../../../model/members/member-list.ts'
-import type { LatestBackup, StoredBackups } from '../../../store/stored-backups.ts'
+import type { LatestBackup } from '../../../store/backup-reader.ts'
+import type { StoredBackups } from '../../../store/stored-backups.ts'
 
 /**
  * Resolves with the latest backup, which has every write that the former leaders have confirmed or will confirm.

@@ -7,7 +7,7 @@ import { type HealthCause, warningCause } from '../../../model/health-causes.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
 import { sameZxid, ZERO } from '../../../model/zxid.ts'
 import { backOff, waitFor } from '../../../platform/waits.ts'
-import { isUnreadable } from '../../../store/stored-backups.ts'
+import { isUnreadable } from '../../../store/backup-reader.ts'
 import type { StoreContext } from '../store-task.ts'
 import type { Uploader } from './uploader.ts'
 

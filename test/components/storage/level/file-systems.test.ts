@@ -120,7 +120,7 @@ describe('a data directory', () => {
     Object.assign(fs.promises, { statfs: async () => volume })
     syncBuiltinESMExports()
     expect([await storage!.freeBytes(), await storage!.volumeBytes()]).to.eql([40_960, 409_600])
-    expect(await new FileStore(dataDir).inPlace.freeBytes()).to.equal(40_960)
+    expect(await new FileStore(dataDir).traits.inPlace.freeBytes()).to.equal(40_960)
   })
 
   it("follows a write of LevelDB by a sync of Node.js on macOS, and fails if the drive's cache is not written", async () => {

@@ -33,6 +33,7 @@ export async function makeCrashed(crashed: string): Promise<void> {
   const real = await openStore(pathToFileURL(running).href)
   let [hasJournal, onlyFrames] = [false, false]
   const writes: Promise<unknown>[] = []
+  const inPlace = real.traits!.inPlace!
   const store: Store = {
     maxBytes: 16 * 1024,
     read: (...call) => real.read(...call),
@@ -44,7 +45,7 @@ export async function makeCrashed(crashed: string): Promise<void> {
       return writing
     },
     processes: real.processes,
-    inPlace: { ...real.inPlace!, open: name => real.inPlace!.open(name).finally(() => (hasJournal = true)) },
+    traits: { inPlace: { ...inPlace, open: name => inPlace.open(name).finally(() => (hasJournal = true)) } },
     close: () => real.close!(),
   }
   {

@@ -138,7 +138,7 @@ export class VirtualStore {
       delete: name => call('delete', name, () => void this.objects.delete(name)),
       hasObject: name => call('read', name, () => this.objects.has(name)),
       processes: this.#options.proof === 'none' ? undefined : processes,
-      ...(this.#options.hasJournal && { inPlace: this.#inPlace(machine) }),
+      traits: this.#options.hasJournal ? { inPlace: this.#inPlace(machine) } : {},
     }
   }
 

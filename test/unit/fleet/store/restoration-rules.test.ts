@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { type RestorationFacts, restorationStep } from '../../../../lib/fleet/store/restoration-rules.ts'
 import { ZERO } from '../../../../lib/model/zxid.ts'
-import type { StoredBackup } from '../../../../lib/store/stored-backups.ts'
+import type { StoredBackup } from '../../../../lib/store/backup-reader.ts'
 
 describe('an instance that finds the store empty', () => {
   const empty = { found: {}, backup: undefined, hasMove: false, hasData: false, mayBegin: true, recover: undefined }

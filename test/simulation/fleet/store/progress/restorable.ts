@@ -198,7 +198,7 @@ export const restorableStories: readonly ProgressStory[] = [
   {
     name: `${ROW}: a token restores the only intact copy, and is not needed again after SIGTERM`,
     mutants: [
-      { file: 'lib/store/stored-backups.ts', from: 'older.map(entry', to: 'older.slice(0, 1).map(entry' },
+      { file: 'lib/store/backup-reader.ts', from: 'older.map(entry', to: 'older.slice(0, 1).map(entry' },
       { file: RESTORATION, from: '? ZERO : accepted', to: '? ZERO : undefined' },
     ],
     async play(fleet) {

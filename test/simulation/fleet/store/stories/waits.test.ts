@@ -155,7 +155,7 @@ describe('a store that comes back empty', function () {
   story('A9: lets a new instance join whose adapter has outlasted the outage by a retry', {}, async fleet => {
     const [leader] = await fleet.begin(1)
     const adapter = fleet.store.adapter.bind(fleet.store)
-    fleet.store.adapter = (...given) => ({ ...adapter(...given), wasUnavailable: () => true })
+    fleet.store.adapter = (...given) => ({ ...adapter(...given), traits: { wasUnavailable: () => true } })
     fleet.failStore(storeFaults.refusing, leader!)
     fleet.store.objects.clear()
     fleet.add(1)
