@@ -51,12 +51,7 @@ export class StartedFirstLoad implements FirstLoad {
     if (!this.isTakingOver || !Number.isFinite(deadline)) await this.#until(path, () => mirror.ready, deadline, signal)
     // The caller's next read would throw. The timer lets the stop end the process, which would exit with 13 by itself.
     if (mirror.state === 'loading' && !Number.isFinite(deadline) && this.#willExit())
-      await waitFor(
-        this.#internals.clock,
-        { ms: EXIT_WAIT_MS, isAwaited: true },
-        () => undefined,
-        () => undefined,
-      )
+      await waitFor(this.#internals.clock, { ms: EXIT_WAIT_MS, isAwaited: true }, () => undefined)
   }
 
   keepUnready(path: string, mirror?: LoadingMirror): () => void {

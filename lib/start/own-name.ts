@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { isLoopback } from '../../transports/tcp/tcp-address.ts'
 import { systemClock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
-import { waitFor } from '../platform/waits.ts'
+import { awaitAtMost } from '../platform/waits.ts'
 import { parseSeeds } from './peer-variables.ts'
 import type { Variables } from './variables.ts'
 
@@ -45,11 +45,6 @@ export async function reachableHost(
 export async function addressesOf(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host]
   const finding = lookup(host, { all: true }).catch(() => [])
-  const found = await waitFor<Awaited<typeof finding>>(
-    systemClock(),
-    { ms: LOOKUP_MS },
-    () => [],
-    resolve => void finding.then(resolve),
-  )
+  const found = await awaitAtMost(systemClock(), { ms: LOOKUP_MS }, finding, () => [])
   return found.map(({ address }) => address)
 }

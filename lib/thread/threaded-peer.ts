@@ -32,7 +32,7 @@ import type { Certificates } from '../platform/auth/client-tls.ts'
 import type { Clock } from '../platform/clock.ts'
 import { firstLoadFailure } from '../platform/loading/load-failures.ts'
 import type { PoolSampler } from '../platform/pool-sampler.ts'
-import { waitFor } from '../platform/waits.ts'
+import { awaitAtMost } from '../platform/waits.ts'
 import { ApplicationStalls } from './application-stalls.ts'
 import type { ApplicationMailbox } from './mailbox.ts'
 import type { Of, Rights } from './messages.ts'
@@ -171,9 +171,8 @@ export class ThreadedPeer implements RunningPeer {
     const atLimit = (): never => {
       throw silence(THREAD_READINGS_MS)
     }
-    return waitFor<Inspected>(this.#options.clock, { ms: THREAD_READINGS_MS }, atLimit, (resolve, reject) => {
-      this.#channels.calls.make<Inspected>({ kind: 'inspect', question }).then(resolve, reject)
-    })
+    const inspected = this.#channels.calls.make<Inspected>({ kind: 'inspect', question })
+    return awaitAtMost(this.#options.clock, { ms: THREAD_READINGS_MS }, inspected, atLimit)
   }
 
   /** False until the listeners are notified, so that `leader$` has a leader after `serving()`. */

@@ -1,5 +1,5 @@
 /** Lets a short-lived process finish the upkeep of a map, which no call of the application awaits. */
-import { waitFor } from '../../platform/waits.ts'
+import { awaitAtMost } from '../../platform/waits.ts'
 import type { ClientInternals } from '../session/client-internals.ts'
 
 const DELAY_MS_MAX = 1000
@@ -12,11 +12,6 @@ export async function beforeClose({ clock, queuedCalls }: ClientInternals, work:
   } catch {
     // The client is closing. It still sends the work's calls while other writes delay that.
   }
-  await waitFor<void>(
-    clock,
-    { ms: DELAY_MS_MAX, isAwaited: true },
-    () => undefined,
-    resolve => void work().then(resolve),
-  )
+  await awaitAtMost(clock, { ms: DELAY_MS_MAX, isAwaited: true }, work())
   allowClose?.()
 }

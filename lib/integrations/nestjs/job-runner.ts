@@ -9,7 +9,7 @@ import { internalsOf } from '../../client/session/client-internals.ts'
 import { textOf } from '../../model/thrown-text.ts'
 import { systemClock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
-import { backOff, pause, waitFor } from '../../platform/waits.ts'
+import { awaitAtMost, backOff, pause } from '../../platform/waits.ts'
 import type { FoundJob } from './find-jobs.ts'
 import { prepareJob, type RunJob, withShortKeys } from './job-recipes.ts'
 
@@ -47,8 +47,7 @@ export class JobRunner {
       const jobs = [...this.#running.keys()].map(({ name }) => name).join(', ')
       this.#logger.warn(`${jobs} did not end within ${timeoutMs} ms (jobStopTimeoutMs); the shutdown continues`)
     }
-    const ended = Promise.all(this.#running.values())
-    await waitFor<unknown>(systemClock(), { ms: timeoutMs }, warn, resolve => void ended.then(resolve))
+    await awaitAtMost(systemClock(), { ms: timeoutMs }, Promise.all(this.#running.values()), warn)
   }
 
   async #keepRunning({ name, declaration: { path } }: FoundJob, run: RunJob): Promise<void> {

@@ -5,7 +5,7 @@
 import { reasonIn } from '../../model/errors.ts'
 import { blockingCause } from '../../model/health-causes.ts'
 import type { DynamicConfig } from '../../model/members/member-list.ts'
-import { waitFor } from '../../platform/waits.ts'
+import { awaitAtMost } from '../../platform/waits.ts'
 import type { ConnectOptions } from '../../zookeeper/client/connect-options.ts'
 import type { Server } from '../../zookeeper/client/connect-string.ts'
 import type { Fleet } from '../../zookeeper/client/fleet/open-fleet.ts'
@@ -49,13 +49,7 @@ export class StoredMembers {
       this.#reading = this.#read()
     }
     const reading = this.#members.length === 0 && this.#reading
-    if (reading)
-      await waitFor<void>(
-        clock,
-        { ms, signal },
-        () => undefined,
-        resolve => void reading.then(resolve),
-      )
+    if (reading) await awaitAtMost(clock, { ms, signal }, reading)
     const fleet = this.#members.length === 0 ? undefined : await this.#opening
     const answers = fleet ? identified(await ask(this.#members, { ...options, dependencies: fleet.dependencies })) : []
     if (this.#failure === undefined || answers.some(({ status }) => status?.role !== 'unreachable')) return answers

@@ -24,7 +24,7 @@ import {
   ID_LENGTH,
 } from '../../platform/transport/bus-network.ts'
 import type { Connection } from '../../platform/transport/transport.ts'
-import { backOff, onLimits, pause, scheduleCheck, waitFor, within } from '../../platform/waits.ts'
+import { awaitAtMost, backOff, onLimits, pause, scheduleCheck, waitFor, within } from '../../platform/waits.ts'
 import { Group, type Membership } from '../groups/group.ts'
 import { type ScopeOptions, stateWhere } from '../lease/scope.ts'
 import type { AnyClient } from '../lease/znodes.ts'
@@ -159,7 +159,7 @@ export class Mesh {
   /** Resolves when the instances that are behind have caught up or stalled, or after FLUSH_MS. */
   flush(): Promise<unknown> {
     const behind = [...this.#links.values()].filter(({ isBehind }) => isBehind)
-    return this.#atMost(FLUSH_MS, Promise.all(behind.map(link => link.caughtUp())))
+    return awaitAtMost(this.#internals.clock, { ms: FLUSH_MS }, Promise.all(behind.map(link => link.caughtUp())))
   }
 
   /** Resolves when the connections are closed and the member has left. Never rejects. */
@@ -250,17 +250,12 @@ export class Mesh {
     })
   }
 
-  #atMost(ms: number, work: Promise<unknown>): Promise<unknown> {
-    return waitFor<unknown>(
-      this.#internals.clock,
-      { ms },
-      () => undefined,
-      resolve => void work.then(resolve),
-    )
-  }
-
   async #close(reason: ZooKeeperError): Promise<void> {
-    await this.#atMost(GRACE_MS, Promise.allSettled(this.#protocols.map(protocol => protocol.closing?.())))
+    await awaitAtMost(
+      this.#internals.clock,
+      { ms: GRACE_MS },
+      Promise.allSettled(this.#protocols.map(protocol => protocol.closing?.())),
+    )
     // Without a session, the others end their links after GRACE_MS, and the client's calls must fail at once.
     if (this.#internals.session !== undefined) await this.flush()
     this.#cancelCheck?.()

@@ -8,7 +8,7 @@ import { hasCode, reasonIn } from '../../model/errors.ts'
 import { joinPath } from '../../model/tree/path.ts'
 import { currentContext } from '../../platform/async-context.ts'
 import { checkOptions } from '../../platform/option-checks.ts'
-import { waitFor } from '../../platform/waits.ts'
+import { awaitAtMost } from '../../platform/waits.ts'
 import { aclOption, checkedPath } from '../lease/recipe-options.ts'
 import type { AnyClient } from '../lease/znodes.ts'
 import { type Keys, type KeysOptions, LimitedKeys, TIMEOUT_MS } from './limited-keys.ts'
@@ -101,12 +101,7 @@ export class RateLimiters {
       const message = `${this.#store}: earlier hits below ${this.#path} may not count until the next start`
       this.internals.warn(`${message}: ${reasonIn(error)}`, { path: this.#path, error })
     })
-    return waitFor<void>(
-      this.internals.clock,
-      { ms: timeout, isAwaited: true },
-      () => undefined,
-      resolve => void moved.then(resolve),
-    )
+    return awaitAtMost(this.internals.clock, { ms: timeout, isAwaited: true }, moved)
   }
 
   #pathOf(name: string | undefined): string {

@@ -3,7 +3,7 @@
  * Their ids are never used again, so a delete may go on beside later uploads.
  */
 import type { Clock } from '../../platform/clock.ts'
-import { waitFor } from '../../platform/waits.ts'
+import { awaitAtMost } from '../../platform/waits.ts'
 import { type Parts, partName } from '../backup-index.ts'
 import type { EncryptedStore } from '../encrypted-store.ts'
 import type { PartReader } from '../part-reader.ts'
@@ -49,12 +49,7 @@ export class Garbage {
   async sweepBriefly(due: readonly Parts[], signal: AbortSignal): Promise<void> {
     if (this.#sweeping !== undefined) return
     const sweeping = this.sweep(due, signal)
-    await waitFor(
-      this.#clock,
-      { ms: WAIT_MS },
-      () => false,
-      resolve => void sweeping.then(resolve),
-    )
+    await awaitAtMost(this.#clock, { ms: WAIT_MS }, sweeping)
   }
 
   /**

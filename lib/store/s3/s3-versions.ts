@@ -9,7 +9,7 @@
  *   object of its own comes first.
  */
 import type { Clock } from '../../platform/clock.ts'
-import { backOff, pause, waitFor, within } from '../../platform/waits.ts'
+import { awaitAtMost, backOff, pause, within } from '../../platform/waits.ts'
 import { statusOf } from '../room/lack-of-room.ts'
 
 const DELETES_AT_ONCE = 8
@@ -119,8 +119,7 @@ export class ReplacedVersions {
   /** Waits briefly for the last deletes. */
   async close(): Promise<void> {
     const running = this.#failure ? undefined : this.#running
-    const begin = (resolve: () => void) => void running!.then(resolve)
-    if (running) await waitFor<void>(this.#clock, { ms: CLOSE_MS }, () => {}, begin)
+    if (running) await awaitAtMost(this.#clock, { ms: CLOSE_MS }, running)
     this.#closing.abort()
     await this.#running
   }

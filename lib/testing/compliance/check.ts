@@ -4,7 +4,7 @@
  */
 
 import { systemClock } from '../../platform/clock.ts'
-import { waitFor } from '../../platform/waits.ts'
+import { awaitAtMost } from '../../platform/waits.ts'
 
 /** One test of a suite. Run each of them once, one after another. */
 export interface Check {
@@ -60,5 +60,5 @@ function within(ms: number, what: string, work: Promise<void>): Promise<void> {
   const timeOut = () => {
     throw new Error(`${what} within ${ms} ms`)
   }
-  return waitFor<void>(clock, { ms }, timeOut, (resolve, reject) => void work.then(resolve, reject))
+  return awaitAtMost(clock, { ms }, work, timeOut)
 }

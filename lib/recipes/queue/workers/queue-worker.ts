@@ -13,7 +13,7 @@ import { hasCode } from '../../../model/errors.ts'
 import { TIMER_MS_MAX } from '../../../model/timing.ts'
 import { isWhole } from '../../../platform/option-checks.ts'
 import { isObservable, isToAwait, refuseGenerator } from '../../../platform/returned-work.ts'
-import { onAbort, waitFor } from '../../../platform/waits.ts'
+import { awaitAtMost, onAbort } from '../../../platform/waits.ts'
 import { PerPath } from '../../lease/per-path.ts'
 import { checkNames } from '../../lease/recipe-options.ts'
 import { checkWait, stateWhere, type WaitOptions } from '../../lease/scope.ts'
@@ -160,13 +160,7 @@ async function untilClientEnds(internals: ClientInternals, signal: AbortSignal):
 function watchStops<T>({ internals, signal, stops }: Worker<T>): () => void {
   const { clock, started } = internals
   const noteStop = () => Promise.all([...stops].map(stop => stop()))
-  const briefly = () =>
-    waitFor<unknown>(
-      clock,
-      { ms: RECORD_STOP_MS },
-      () => undefined,
-      resolve => void noteStop().then(resolve),
-    )
+  const briefly = () => awaitAtMost(clock, { ms: RECORD_STOP_MS }, noteStop())
   const cleanUps = [
     signal && onAbort(signal, noteStop),
     started?.beforeStop(briefly, () => stops.size === 0),
