@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.ts'
 import { whyNotDurable } from '../client/durable.ts'
 import { internalsOf } from '../client/session/client-internals.ts'
-import { type ErrorCode, ZooKeeperError } from '../model/errors.ts'
+import { type ErrorCode, messageIn, ZooKeeperError } from '../model/errors.ts'
 import { nearest } from '../platform/nearest.ts'
 import { FOLDER, inFolder, SECRET } from '../start/folder/default-folder.ts'
 import { Variables } from '../start/variables.ts'
@@ -139,7 +139,7 @@ async function perform(
 
 export function report(error: unknown, out: Output, advice: readonly string[] = []): void {
   // `store` takes a URL as its argument, so other commands get one by mistake.
-  const message = withoutPassword(error instanceof Error ? error.message : String(error))
+  const message = withoutPassword(messageIn(error))
   const { code = 'INTERNAL', path, index, outcome } = error instanceof ZooKeeperError ? error : {}
   out.diagnostic({ kind: 'error', code, message, path: path && withoutPassword(path), index, outcome }, [
     message,

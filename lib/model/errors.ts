@@ -238,7 +238,31 @@ export function hasCode(error: unknown, code: ErrorCode): boolean {
 /** The message of any thrown value, without the code if it is a ZooKeeperError of any copy of this package. */
 export function reasonIn(error: unknown): string {
   if (error instanceof ZooKeeperError) return error.message.slice(error.code.length + 2)
+  return messageIn(error)
+}
+
+/** The message of any thrown value. That of a ZooKeeperError begins with its code. */
+export function messageIn(error: unknown): string {
   return unlessThrows(() => String(error instanceof Error ? error.message : error)) ?? 'not printable'
+}
+
+const CAUSES_MAX = 10
+
+/**
+ * A thrown value and up to ten of its causes, the nearest first. Each comes once, although causes may form a cycle.
+ * @param directCauses those of one value; by default its `cause`
+ */
+export function errorChain(
+  thrown: unknown,
+  directCauses = (each: unknown): readonly unknown[] => [fieldOf(each, 'cause')],
+): unknown[] {
+  const chain = new Set([thrown])
+  for (const each of chain)
+    for (const cause of directCauses(each)) {
+      if (chain.size > CAUSES_MAX) return [...chain]
+      if (cause !== undefined) chain.add(cause)
+    }
+  return [...chain]
 }
 
 /** A field of any thrown value. Undefined if its getter throws. */

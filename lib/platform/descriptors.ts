@@ -3,19 +3,16 @@
  * Node.js 20 remembers a module or a package.json that it could not read, until the thread ends. So no load may begin
  * during a shortage.
  */
+import { errorChain, fieldOf } from '../model/errors.ts'
 
 /** `import()` reads the dependencies of a module side by side. */
 const SPARE_DESCRIPTORS = 8
-const CAUSES_MAX = 8
 /** Between the attempts of a listen that lacks a descriptor. */
 export const SHORTAGE_RETRY_MS = 1000
 
 /** Whether this error, or one of its causes, says that the process or the system has no free file descriptor. */
 export function isShortage(error: unknown): boolean {
-  let current = error as { code?: unknown; cause?: unknown } | undefined
-  for (let depth = 0; current && depth < CAUSES_MAX; depth++, current = current.cause as typeof current)
-    if (current.code === 'EMFILE' || current.code === 'ENFILE') return true
-  return false
+  return errorChain(error).some(each => ['EMFILE', 'ENFILE'].includes(fieldOf(each, 'code') as string))
 }
 
 /** Throws EMFILE or ENFILE, unless some descriptors are free. @param purpose such as `load rxjs` */

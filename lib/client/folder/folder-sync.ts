@@ -7,7 +7,7 @@
  */
 
 import { basename, join } from 'node:path'
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { type ErrorCode, hasCode, messageIn, ZooKeeperError } from '../../model/errors.ts'
 import { FileFault } from './file-fault.ts'
 import { formatOf, jsonInFile } from './file-formats.ts'
 import { isMissing } from './folder-listing.ts'
@@ -55,7 +55,7 @@ export interface FolderPass {
 export function problemOf(error: unknown, file: string, subject = file): FolderProblem {
   const { line, column } = error instanceof FileFault ? error : { line: undefined, column: undefined }
   const isOurs = error instanceof ZooKeeperError
-  const text = error instanceof Error ? error.message : String(error)
+  const text = messageIn(error)
   return {
     code: isOurs ? error.code : 'FILE_INVALID',
     message: isOurs && text.includes(subject) ? text : `${subject}: ${text}`,

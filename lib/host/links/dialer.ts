@@ -4,7 +4,7 @@
  * - Either one attempt is in flight or one timer is pending. An attempt ends within CONNECT_MS.
  * - stop() leaves no timer and no attempt.
  */
-import { hasCode } from '../../model/errors.ts'
+import { hasCode, messageIn } from '../../model/errors.ts'
 import type { PeerId } from '../../model/ids.ts'
 import { invariant } from '../../model/invariant.ts'
 import type { Random } from '../../model/random.ts'
@@ -123,9 +123,8 @@ export class Dialer {
         settled()
         const isRefusal = [error, (error as Error).cause].some(each => hasCode(each, 'HANDSHAKE_REFUSED'))
         this.dialLater(isRefusal ? undefined : UNANSWERED_GROWTH)
-        const text = error instanceof Error ? error.message : String(error)
         this.#dependencies.failed(
-          { text, health: healthCodeOf(error), isVacant: isConnectionRefused(error) },
+          { text: messageIn(error), health: healthCodeOf(error), isVacant: isConnectionRefused(error) },
           isRefusal,
         )
       },

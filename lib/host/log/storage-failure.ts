@@ -1,6 +1,6 @@
 /** Reports failures of the store to the core. It stops on `storageFailed` (D2), and continues on `historyLost`. */
 import type { Input } from '../../core/input.ts'
-import { ZooKeeperError } from '../../model/errors.ts'
+import { messageIn, ZooKeeperError } from '../../model/errors.ts'
 import { causeFields } from '../../model/health-causes.ts'
 import { formatZxid } from '../../model/zxid.ts'
 import type { Logger } from '../../platform/logger.ts'
@@ -9,7 +9,7 @@ import type { RecentEvents } from '../monitors/recent-events.ts'
 
 export function storageFailed(error: unknown): Input {
   const code = error instanceof ZooKeeperError ? error.code : 'STORAGE_FAILED'
-  return { kind: 'storageFailed', code, reason: error instanceof Error ? error.message : String(error) }
+  return { kind: 'storageFailed', code, reason: messageIn(error) }
 }
 
 interface LostHistoryDependencies {

@@ -8,7 +8,7 @@
  */
 
 import type { Decoder, Encoder } from 'cbor-x'
-import { hasCode, ZooKeeperError } from '../errors.ts'
+import { hasCode, messageIn, ZooKeeperError } from '../errors.ts'
 import { requirePackage } from '../require-package.ts'
 import { CBOR_DEPTH_MAX, readableCbor, scanCbor } from './cbor-scan.ts'
 
@@ -61,8 +61,7 @@ export function decodeCborValue(bytes: Uint8Array): unknown {
 
 function asCodecError(error: unknown, what: string): unknown {
   if (hasCode(error, 'CODEC_ERROR')) return error
-  const why = error instanceof Error ? error.message : String(error)
-  return new ZooKeeperError('CODEC_ERROR', `CBOR: ${what}: ${why}`, { cause: error })
+  return new ZooKeeperError('CODEC_ERROR', `CBOR: ${what}: ${messageIn(error)}`, { cause: error })
 }
 
 /** As in json-form.ts, which an import of the package does not load. */

@@ -1,4 +1,5 @@
 /** Tells a full store from other failures. Older backups are deleted because of it, so a rate limit must not count. */
+import { errorChain } from '../../model/errors.ts'
 
 /** Of file systems, PostgreSQL and SQLite. */
 const CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT', '53100', 'SQLITE_FULL']
@@ -8,7 +9,6 @@ const BUSY: readonly unknown[] = [409, 429, 503]
 const FULL =
   /exceeded quota|over quota|(quota|space|storage cap) ?(is )?(exceeded|reached)|no (space|room)\b|(disk|storage|store|bucket|quota) ?(is )?full\b/i
 const RATE = /rate (limit|quota|exceeded)|request rate|per (second|minute|hour|day)/i
-const CAUSES_MAX = 5
 
 interface Failure extends Error {
   readonly code?: unknown
@@ -40,7 +40,5 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 export function causesOf(error: unknown): Failure[] {
-  const chain: Failure[] = []
-  for (let each = error; each && chain.length < CAUSES_MAX; each = (each as Error).cause) chain.push(each as Failure)
-  return chain
+  return errorChain(error).map(each => Object(each))
 }

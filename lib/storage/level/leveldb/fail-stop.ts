@@ -3,7 +3,7 @@
  * The state on disk is then unknown until the store is reopened. All components of a store share one FailStop.
  * This file also turns the errors of LevelDB and the file system into ZooKeeperErrors.
  */
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { errorChain, fieldOf, hasCode, messageIn, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
 
 export class FailStop {
@@ -51,11 +51,10 @@ export function asStorageError(what: string, error: unknown): ZooKeeperError {
 
 /** LevelDB's own error, which `classic-level` wraps when opening. */
 export function levelCause(error: unknown): { readonly code: string; readonly message: string } | undefined {
-  for (let at: unknown = error, depth = 0; at instanceof Error && depth < 4; at = at.cause, depth++) {
-    const code = (at as { code?: unknown }).code
-    if (typeof code === 'string' && code.startsWith('LEVEL_') && code !== 'LEVEL_DATABASE_NOT_OPEN') {
-      return { code, message: at.message }
-    }
+  for (const each of errorChain(error)) {
+    const code = fieldOf(each, 'code')
+    if (typeof code === 'string' && code.startsWith('LEVEL_') && code !== 'LEVEL_DATABASE_NOT_OPEN')
+      return { code, message: messageIn(each) }
   }
   return undefined
 }
