@@ -2,7 +2,7 @@
 import type { Client } from '../../client/client.ts'
 import { internalsOf } from '../../client/session/client-internals.ts'
 import { except } from '../../client/session/reply-error.ts'
-import { isEntry, recordedTtl, TTL_PATHS, ttlPath, ttlPathFor } from '../../client/shared/recorded-ttl.ts'
+import { hasExpired, isEntry, recordedTtl, TTL_PATHS, ttlPath, ttlPathFor } from '../../client/shared/recorded-ttl.ts'
 import { ZooKeeperError } from '../../model/errors.ts'
 import { isWithin, nameOf, parentOf } from '../../model/tree/path.ts'
 import { bytesOfData } from '../../model/tree/znode-data.ts'
@@ -46,10 +46,8 @@ function expiredIn({ znodes, ttls }: TreeCopy, root: string): Set<string> {
   const now = Date.now()
   const expired = new Set<string>()
   for (const [path, { data, mtime }] of znodes) {
-    // A line of an export that a script has written may have no time.
-    if (path === '/' || mtime === 0 || !isWithin(path, root)) continue
-    const ttl = ttls?.get(parentOf(path))
-    if (ttl !== undefined && mtime + ttl <= now && isEntry(nameOf(path), bytesOfData(data))) expired.add(path)
+    if (path === '/' || !isWithin(path, root)) continue
+    if (hasExpired(mtime, ttls?.get(parentOf(path)), now) && isEntry(nameOf(path), bytesOfData(data))) expired.add(path)
   }
   return expired
 }

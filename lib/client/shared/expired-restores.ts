@@ -7,7 +7,7 @@ import type { Requests } from '../calls/requests.ts'
 import type { ZnodeDifference } from '../channel/znode-history.ts'
 import { except } from '../session/reply-error.ts'
 import type { CallScope } from '../session/session-types.ts'
-import { isEntry, recordedTtl, ttlPath } from './recorded-ttl.ts'
+import { hasExpired, isEntry, recordedTtl, ttlPath } from './recorded-ttl.ts'
 
 /** An expired entry that is missing, and has children to restore, returns without data. */
 export async function withoutExpired(
@@ -31,16 +31,15 @@ export async function withoutExpired(
     const before = former.get(map)
     return present ?? read(map, before && zxidToBigint(before.czxid))
   }
-  const hasExpired = async ({ path, before }: ZnodeDifference): Promise<boolean> => {
+  const isLeftOut = async ({ path, before }: ZnodeDifference): Promise<boolean> => {
     if (before === undefined || path === '/' || !isEntry(nameOf(path), before.data)) return false
     const map = parentOf(path)
     if (!ttls.has(map)) ttls.set(map, await ttlOf(map))
-    const ttl = ttls.get(map)
-    return ttl !== undefined && before.mtime + ttl <= (clock as Clock).wall()
+    return hasExpired(before.mtime, ttls.get(map), (clock as Clock).wall())
   }
   const kept: ZnodeDifference[] = []
   for (const each of differences) {
-    if (!(await hasExpired(each))) kept.push(each)
+    if (!(await isLeftOut(each))) kept.push(each)
     else if (!each.after && parents.has(each.path)) kept.push({ ...each, before: { ...each.before!, data: null } })
   }
   return kept

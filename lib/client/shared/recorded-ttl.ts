@@ -37,3 +37,8 @@ export function recordedTtl(data: Data): number | undefined {
 export function isEntry(name: string, data: Data): boolean {
   return Boolean(data?.length) && keyOfName(name) !== undefined
 }
+
+/** Whether the recorded `ttl` of its map has ended an entry. A script's export may have no `mtime`. */
+export function hasExpired(mtime: number, ttl: number | undefined, now: number): boolean {
+  return ttl !== undefined && mtime !== 0 && mtime + ttl <= now
+}

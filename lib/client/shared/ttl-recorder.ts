@@ -25,7 +25,7 @@ const RACES = ['NODE_EXISTS', 'NO_NODE', 'SESSION_EXPIRED', 'CLOSED']
 const UNRECORDED =
   'a shared map cannot record its ttl below /zookeeper, so vivarium import would bring expired entries back'
 
-export class TtlRecord {
+export class TtlRecorder {
   /** The last update, which `close()` awaits. */
   updated: Promise<void> | undefined
   readonly #zk: Client<unknown>
