@@ -1,4 +1,7 @@
-/** PostgreSQL and PgBouncer on loopback, with a replica on demand. `.ci/install postgres` gets both. */
+/**
+ * PostgreSQL and PgBouncer on loopback, with a replica on demand. `.ci/install postgres` gets both.
+ * `PG_BIN` names the folder with the programs of another release.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -12,12 +15,14 @@ import { eventually } from '../../support/until.ts'
 /** Of every role. */
 export const PASSWORD = 'Sesame4Ali'
 const VERSIONS = '/usr/lib/postgresql'
-const { PATH } = process.env
+const { PATH, PG_BIN } = process.env
 const NOBODY = 65534
 /** PostgreSQL refuses to run as root. */
 const USER = process.getuid!() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined
 /** The worst that an operator might choose: a commit is answered long before it is on disk. */
 const SETTINGS = ['--synchronous_commit=off', '--wal_writer_delay=10s']
+/** A crash of the server's processes loses nothing that they have written to a file. */
+const QUICK = ['--fsync=off', '--shared_buffers=16MB', '--wal_retrieve_retry_interval=10ms']
 
 export interface Place {
   readonly role?: string
@@ -28,21 +33,29 @@ export interface Place {
 
 export class PostgresServer {
   readonly folder = temporaryFolder()
-  readonly #bin = join(VERSIONS, readdirSync(VERSIONS)[0]!, 'bin')
+  readonly #bin = PG_BIN ?? join(VERSIONS, readdirSync(VERSIONS)[0]!, 'bin')
   readonly #running = new Set<ChildProcess>()
   #ports = { primary: 0, replica: 0, pooler: 0 }
   #primary: ChildProcess | undefined
   #data = 'data'
+  readonly #isQuick: boolean
+
+  /** @param isQuick for the gate: without a pooler, passwords or fsync */
+  constructor({ isQuick = false } = {}) {
+    this.#isQuick = isQuick
+  }
 
   /** The role `app` owns the database `shop`, and is no superuser. */
   async start(): Promise<void> {
     const [primary, replica, pooler] = (await freePorts(3)) as [number, number, number]
     this.#ports = { primary, replica, pooler }
     if (USER !== undefined) chownSync(this.folder, NOBODY, NOBODY)
-    await this.#run('initdb', '-D', 'data', '-U', 'admin', '--auth-local=trust', '--auth-host=scram-sha-256', '-N')
+    const access = ['--auth-local=trust', `--auth-host=${this.#isQuick ? 'trust' : 'scram-sha-256'}`]
+    await this.#run('initdb', '-D', 'data', '-U', 'admin', ...access, '--wal-segsize=1', '-N')
     await this.resume()
     await this.sql(`create role app login password '${PASSWORD}'`, 'postgres')
     await this.sql('create database shop owner app', 'postgres')
+    if (this.#isQuick) return
     const settings = [
       ...['[databases]', `* = host=127.0.0.1 port=${primary}`, '[pgbouncer]', 'auth_type = scram-sha-256'],
       ...['auth_file = users', 'unix_socket_dir =', 'listen_addr = 127.0.0.1', `listen_port = ${pooler}`],
@@ -132,7 +145,8 @@ export class PostgresServer {
 
   #serve(data: string, at: 'primary' | 'replica', settings: string[] = []): ChildProcess {
     const address = ['-h', '127.0.0.1', '-k', this.folder, '-p', `${this.#ports[at]}`]
-    return this.#spawn(join(this.#bin, 'postgres'), '-D', data, ...address, ...SETTINGS, ...settings)
+    const all = [...SETTINGS, ...(this.#isQuick ? QUICK : []), ...settings]
+    return this.#spawn(join(this.#bin, 'postgres'), '-D', data, ...address, ...all)
   }
 
   #spawn(program: string, ...words: string[]): ChildProcess {
