@@ -73,6 +73,12 @@ export class Page {
         .find(element => element.textContent === ${JSON.stringify(text)} && element.checkVisibility()))`)
   }
 
+  /** Clicks with the mouse, at a point of the window. */
+  async clickAt({ x, y }: { readonly x: number; readonly y: number }, clickCount = 1): Promise<void> {
+    for (const type of ['mousePressed', 'mouseReleased'])
+      await this.#call('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount })
+  }
+
   /** Replaces the content of a field by typing. */
   async fill(selector: string, text: string): Promise<void> {
     await this.until(`(field => field?.checkVisibility() && (field.focus(), field.select(), true))(

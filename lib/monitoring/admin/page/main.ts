@@ -6,6 +6,7 @@
 import type { InspectedWork } from '../../../model/messages/inspection.ts'
 import type { Failure } from './answers.ts'
 import { hasToken, keepToken, listen, takeTokenFromLink } from './api.ts'
+import { guardingClicks } from './dom.ts'
 import { electionsScreen } from './elections-screen.ts'
 import { Frame, showSignIn } from './frame.ts'
 import { sessionsScreen, watchesScreen } from './list-screen.ts'
@@ -86,19 +87,20 @@ function connect(): void {
     view: [...new Set([...screen.views, 'work'])].join(),
   }
   stopListening = listen(parameters, {
-    event(name, view) {
-      const { failure } = view as { readonly failure?: Failure }
-      around.showLiveness('Live')
-      around.showFailure('live', undefined)
-      if (name === 'work') around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : 0)
-      if (name === 'work' && !screen.views.includes(name)) return
-      const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
-      around.showFailure(name, isShownByScreen ? undefined : failure)
-      if (failure !== undefined) return
-      const update = { name, view } as Update
-      if (update.name === 'ensemble') around.showEnsemble(update.view)
-      screen.show(update)
-    },
+    event: (name, view) =>
+      guardingClicks(() => {
+        const { failure } = view as { readonly failure?: Failure }
+        around.showLiveness('Live')
+        around.showFailure('live', undefined)
+        if (name === 'work') around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : 0)
+        if (name === 'work' && !screen.views.includes(name)) return
+        const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
+        around.showFailure(name, isShownByScreen ? undefined : failure)
+        if (failure !== undefined) return
+        const update = { name, view } as Update
+        if (update.name === 'ensemble') around.showEnsemble(update.view)
+        screen.show(update)
+      }),
     lost(failure) {
       if (failure.code === 'BAD_TOKEN') return signOut(true)
       screen.lost?.()
