@@ -29,7 +29,7 @@ import { aclFor } from '../../recipes/lease/protection.ts'
 import { Refusal } from './http-answers.ts'
 import type { Changed, Failure } from './page/answers.ts'
 import { badParameter, pathIn, wholeNumberIn, zxidIn } from './parameters.ts'
-import { type QueueChange, queueChanges } from './queue-changes.ts'
+import { type QueueChange, queueChanges, type Written } from './queue-changes.ts'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
@@ -50,7 +50,7 @@ interface Change extends QueueChange {
 interface Plan {
   /** The new data of the znode, for the check. Null deletes it. A change of a queue has none. */
   readonly data?: Uint8Array | null
-  write(): Promise<unknown>
+  write(): Written
 }
 
 const plans = new Map<string, (change: Change) => Plan | Promise<Plan>>([
@@ -114,23 +114,21 @@ async function perform(name: string, change: Change): Promise<Changed | Failure>
     const objections = [...verdict.refusals, ...verdict.unanswered, ...verdict.unused]
     if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
   }
-  return { path, warning: await writeAndStore(zk, write) }
+  return { path, ...(await writeAndStore(zk, write)) }
 }
 
-/** Resolves once the change is made, with the reason if the store does not have it yet. */
-async function writeAndStore(zk: Client, write: Plan['write']): Promise<string | undefined> {
-  let isMade = false
+/** Resolves once the change is made. */
+async function writeAndStore(zk: Client, write: Plan['write']): Promise<Omit<Changed, 'path'>> {
+  let made: { readonly count: number | undefined } | undefined
   const work = async (): Promise<void> => {
-    await write()
-    isMade = true
+    made = { count: (await write()) ?? undefined }
   }
-  try {
-    return void (await durable(zk, work, { timeout: STORE_WAIT_MS }))
-  } catch (error) {
-    if (!isMade || hasCode(error, 'WRITES_LOST')) throw error
+  const warning = await durable(zk, work, { timeout: STORE_WAIT_MS }).catch(error => {
+    if (made === undefined || hasCode(error, 'WRITES_LOST')) throw error
     if (hasCode(error, 'UNIMPLEMENTED')) return undefined
     return hasCode(error, 'STORE_FAILED') ? reasonIn(error) : 'the ensemble has not answered in time after the change'
-  }
+  })
+  return { count: made!.count, warning: warning ?? undefined }
 }
 
 async function check(zk: Client, path: string, data: Uint8Array | null): Promise<Verdict> {
@@ -184,14 +182,17 @@ function planReplace(
   const [version, mzxid] = [wholeNumberIn(query, 'version'), query.get('mzxid')]
   if (version === undefined || version === -1 || mzxid === null)
     throw badParameter('A change must give the version and the mzxid that it replaces.')
-  const replace = async (view: TransactionView<Uint8Array>): Promise<void> => {
+  const replace = async (view: TransactionView<Uint8Array>): Promise<number> => {
     // The commit fails if the znode has changed since this read, so the stat that follows holds at the commit too.
     const present = (await view.get(path)) ?? new Uint8Array()
     const stat = await zk.exists(path, { fresh: true })
-    if (stat?.version === version && formatId(stat.mzxid) === mzxid) return step(view)
-    // An earlier attempt may have gone to another server.
+    if (stat?.version === version && formatId(stat.mzxid) === mzxid) {
+      step(view)
+      return 1
+    }
+    // An earlier attempt may have gone to another server. Unless the page knows of one, another client has done it.
     const isDone = stat === undefined ? data === null : data !== null && Buffer.compare(present, data) === 0
-    if (isDone && query.has('attempt')) return
+    if (isDone && query.has('attempt')) return query.has('again') ? 1 : 0
     if (stat === undefined) throw new ZooKeeperError('NO_NODE', `Another client has deleted ${path}`, { path })
     throw overtaken(path)
   }
@@ -206,11 +207,11 @@ async function planRestore(change: Change): Promise<Plan> {
   if (zxid === undefined || past === undefined) throw badParameter('Give a zxid at which the znode existed.')
   const data = past.value ?? new Uint8Array()
   if (query.has('version')) return planReplace(change, data, view => view.set(path, past.value))
-  if (await isCreated(change, data)) return { write: async () => undefined }
+  if (await isCreated(change, data)) return { write: async () => {} }
   if (await zk.exists(path, { fresh: true })) throw overtaken(path)
   if (past.stat.ephemeralOwner !== 0n) throw badParameter('An ephemeral znode cannot be restored.')
   const options: UndoOptions = { [IF_MISSING]: true }
-  return { data, write: () => zk.restoreAt(path, zxid, options) }
+  return { data, write: async () => void (await zk.restoreAt(path, zxid, options)) }
 }
 
 function overtaken(path: string): ZooKeeperError {

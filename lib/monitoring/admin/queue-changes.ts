@@ -17,7 +17,10 @@ export interface QueueChange {
   readonly query: URLSearchParams
 }
 
-export const queueChanges: Readonly<Record<string, (change: QueueChange) => Promise<unknown>>> = {
+/** A write that may do less than the operator has confirmed resolves with its count. Any other rejects then. */
+export type Written = Promise<number> | Promise<void>
+
+export const queueChanges: Readonly<Record<string, (change: QueueChange) => Written>> = {
   pause: async ({ zk, path }) => (await existingQueue(zk, path)).pause(),
   resume: async ({ zk, path }) => (await existingQueue(zk, path)).resume(),
   purge: change => changeAll(change, 'purge'),
@@ -67,6 +70,9 @@ async function settleLetter({ zk, path, query }: QueueChange, how: 'putBack' | '
   if (id === '' || id.includes('/')) throw badParameter('id must be the id of a dead letter.')
   if (!(await zk.exists(layout.letter(id))))
     throw new ZooKeeperError('NO_NODE', `${path} has no dead letter ${id}. It may have been put back already`, { path })
+  // The queue would only remove such a letter.
+  if (how === 'putBack' && !(await zk.exists(layout.entry(id))))
+    throw new ZooKeeperError('NO_NODE', `The item of the dead letter ${id} is deleted. Discard the letter`, { path })
   // The item keeps its ACL, which may be stricter than that of the queue's znode.
   const acl = await aclFor(zk, layout.entry(id), undefined, undefined)
   await new Queue(zk, path, { acl })[how]({ id })

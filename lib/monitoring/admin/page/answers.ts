@@ -287,6 +287,8 @@ export interface LimitView {
 /** The answer to a change that has taken effect. */
 export interface Changed {
   readonly path: string
+  /** How many of the things that the operator has confirmed it has changed. Absent if it is all or nothing. */
+  readonly count: number | undefined
   /** Why the store does not have it yet. */
   readonly warning: string | undefined
 }

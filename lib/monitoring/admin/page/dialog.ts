@@ -2,16 +2,16 @@
 import type { Change } from './api.ts'
 import { button, type Content, form, h } from './dom.ts'
 import { toBase64 } from './value-forms.ts'
-import { announce, soft, typed } from './widgets.ts'
+import { soft, typed } from './widgets.ts'
 import { type Write, Writer } from './writer.ts'
 
 /** `write.done` runs after the dialog has closed and given the focus back. */
 export function showDialog(title: Content, content: Content, write: Write): void {
   const fields = form(() => writer.submit(), { class: 'stack' }, h('h2', { id: 'asked' }, title), content)
   const dialog = h('dialog', { class: 'card', 'aria-labelledby': 'asked' }, fields)
-  const done = (): void => {
+  const done: Write['done'] = changed => {
     dialog.close()
-    write.done()
+    write.done(changed)
   }
   const writer: Writer = new Writer(fields, { ...write, done })
   const cancel = button('Cancel', () => dialog.close(), { class: 'push' })
@@ -36,10 +36,8 @@ export function showNewZnodeDialog(
     verb: 'Create',
     progress: 'Saving…',
     change: () => ({ name: 'create', parameters: place(), base64: toBase64(new TextEncoder().encode(value.value)) }),
-    done() {
-      announce(`Created ${place().path}.`)
-      done?.()
-    },
+    outcome: ({ path }) => `Created ${path}.`,
+    done: () => done?.(),
   })
 }
 

@@ -5,7 +5,7 @@ import { showDialog } from './dialog.ts'
 import { action, button, type Content, h, onAction, replace, update } from './dom.ts'
 import { differenceOf, linesOf } from './value-editor.ts'
 import { fromBase64, textOf } from './value-forms.ts'
-import { announce, badge, card, count, failureNote, soft, table, time, typed } from './widgets.ts'
+import { badge, card, count, failureNote, soft, table, time, typed } from './widgets.ts'
 
 const [SHOWN_FIRST, SHOWN_MAX] = [10, 10_000]
 
@@ -118,8 +118,8 @@ export class HistoryPanel {
       verb: 'Write this value',
       progress: 'Saving…',
       change: () => ({ name: 'restore', parameters: { path, zxid: row.zxid, ...seen } }),
+      outcome: () => `${path} has the value of version ${version} again.`,
       done: () => {
-        announce(`${path} has the value of version ${version} again.`)
         replace(this.#compared)
         this.#title.focus()
       },

@@ -7,7 +7,6 @@ import { listScreen } from './list-screen.ts'
 import { found } from './recipe-screens.ts'
 import { currentRoute, hrefOf, type Screen } from './route.ts'
 import {
-  announce,
   badge,
   card,
   count,
@@ -59,12 +58,15 @@ function controlsOf({ path, pausedAt, waiting, delayed }: QueueView): Content {
   return h('div', { class: 'actions changes' }, waiting + delayed > 0 && action('Purge', 'purge', path), toggle)
 }
 
+/** @param outcome as in `Write` */
 function writeOf(verb: string, progress: string, change: Change, outcome: string): Write {
-  const done = (): void => {
-    announce(outcome)
-    document.querySelector('h1')?.focus()
+  return {
+    verb,
+    progress,
+    change: () => change,
+    outcome: () => outcome,
+    done: () => document.querySelector('h1')?.focus(),
   }
-  return { verb, progress, change: () => change, done }
 }
 
 /** The handlers of `controlsOf`. */
@@ -90,7 +92,7 @@ function controlsFor(queueAt: (path: string) => QueueView): Record<string, (path
       const which = `${count(waiting)} waiting and ${count(delayed)} delayed.`
       const effect = h('p', {}, `${which} Running items, dead letters and items that are put from now on stay.`)
       const change = { name: 'purge', parameters: { path, limit: `${waiting + delayed}`, upTo: upTo.items } } as const
-      showDialog(title, effect, writeOf('Delete them', 'Deleting…', change, 'The items are deleted.'))
+      showDialog(title, effect, writeOf('Delete them', 'Deleting…', change, 'deleted'))
     },
   }
 }
@@ -103,17 +105,21 @@ function lettersScreen(path: string): Screen {
 
   const putBackAll = (): void => {
     const { dead, upTo } = shown!.queue!
-    const effect = h('p', {}, 'They join the end of the queue, and are delivered again.')
+    const effect = h(
+      'p',
+      {},
+      'They join the end of the queue, and are delivered again. A letter without its item is only removed.',
+    )
     const change = { name: 'put-back-all', parameters: { path, limit: `${dead}`, upTo: upTo.letters } } as const
-    const write = writeOf('Put them back', 'Putting back…', change, 'The letters are put back.')
-    showDialog(`Put back ${counted(dead, 'dead letter')}?`, effect, write)
+    const write = writeOf('Put them back', 'Putting back…', change, 'put back')
+    showDialog([`Put back ${counted(dead, 'dead letter')} of `, typed(path), '?'], effect, write)
   }
   const discardAll = (): void => {
     const { dead, upTo } = shown!.queue!
     const effect = h('p', {}, 'This deletes their items. Letters that come from now on stay.')
     const change = { name: 'discard-all', parameters: { path, limit: `${dead}`, upTo: upTo.letters } } as const
-    const write = writeOf('Discard them', 'Discarding…', change, 'The letters are discarded.')
-    showDialog(`Discard ${counted(dead, 'dead letter')}?`, effect, write)
+    const write = writeOf('Discard them', 'Discarding…', change, 'discarded')
+    showDialog([`Discard ${counted(dead, 'dead letter')} of `, typed(path), '?'], effect, write)
   }
   const discard = (id: string): void => {
     const { value = '' } = shown?.rows.find(letter => letter.id === id) ?? {}
@@ -123,7 +129,7 @@ function lettersScreen(path: string): Screen {
     ]
     const change = { name: 'discard', parameters: { path, id } } as const
     showDialog(
-      'Discard this dead letter?',
+      ['Discard this dead letter of ', typed(path), '?'],
       effect,
       writeOf('Discard it', 'Discarding…', change, 'The letter is discarded.'),
     )

@@ -11,7 +11,6 @@ import { hrefOf, type Screen } from './route.ts'
 import { TreeOutline } from './tree-outline.ts'
 import { ValuePanel } from './value-panel.ts'
 import {
-  announce,
   card,
   childPath,
   counted,
@@ -164,9 +163,7 @@ function showDeleteDialog({ path, stat: { version, mzxid, owner, numChildren } }
     verb: 'Delete it',
     progress: 'Deleting…',
     change: () => ({ name: 'delete', parameters: { path, version: `${version}`, mzxid } }),
-    done() {
-      announce(`Deleted ${path}.`)
-      goTo(parentPath(path))
-    },
+    outcome: () => `Deleted ${path}.`,
+    done: () => goTo(parentPath(path)),
   })
 }

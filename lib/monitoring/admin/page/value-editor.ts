@@ -122,6 +122,7 @@ export class ValueEditor {
       verb,
       progress: 'Saving…',
       change: () => change,
+      outcome: () => `Saved ${path}.`,
       done: () => this.#events.ended(true),
       conflict: () => this.#reviewPresent(),
     })

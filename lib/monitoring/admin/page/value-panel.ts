@@ -132,8 +132,8 @@ export class ValuePanel {
     else {
       this.#draw()
       this.#edit.focus()
+      announce('The draft is discarded.')
     }
-    announce(isSaved ? `Saved ${this.#path}.` : 'The draft is discarded.')
     void this.#load()
   }
 

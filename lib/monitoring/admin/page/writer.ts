@@ -5,12 +5,13 @@
  * - While a change is in flight, the controls around it are disabled, because nothing can call it back.
  * - A change without an answer is sent again under the same id, for which the server gives the first outcome.
  * - The operator learns which holds: the change is made, it is made but not stored yet, it is not made, or it may be.
+ * - A change that has done less than the operator has confirmed ends with a warning, and is never called a success.
  */
 import type { Verdict } from '../../../model/messages/consumers.ts'
 import type { Changed, Failure } from './answers.ts'
 import { type Change, check, RETRY_MS, send } from './api.ts'
 import { button, type Content, h, replace } from './dom.ts'
-import { failureNote, note, soft, typed } from './widgets.ts'
+import { announce, count, failureNote, note, soft, typed } from './widgets.ts'
 
 const ATTEMPTS = 2
 const CONFLICTS = ['BAD_VERSION', 'NO_NODE', 'NODE_EXISTS']
@@ -22,7 +23,9 @@ export interface Write {
   readonly progress: string
   /** The change as the fields have it now. */
   change(): Change
-  done(): void
+  /** What a screen reader says after a success. With a `limit`, the rest of "5 of 5 …", such as "deleted". */
+  outcome(changed: Changed): string
+  done(changed: Changed): void
   /** Shows what another client has done since the operator looked. By default a conflict is shown as any failure. */
   conflict?(): Promise<void>
 }
@@ -77,22 +80,36 @@ export class Writer {
       for (const control of controls) control.disabled = isBusy
     }
     this.#hasSent = true
+    announce('')
     replace(this.element, soft(this.#write.progress))
     this.element.focus()
     setBusy(true)
     try {
-      const { warning } = await this.#send(change, checked !== undefined)
-      if (warning !== undefined) await showUnstored(warning)
+      const { changed, isRepeated } = await this.#send(change, checked !== undefined)
+      const { outcome, isWhole } = this.#outcomeOf(change, changed, isRepeated)
+      if (!isWhole) await showWarning(outcome, undefined)
+      // An attempt without an answer may have written.
+      if (changed.warning !== undefined && (changed.count !== 0 || isRepeated)) await showUnstored(changed.warning)
       setBusy(false)
       replace(this.element)
-      this.#write.done()
+      this.#write.done(changed)
+      // An open dialog would hide it from screen readers.
+      announce(outcome)
     } catch (error) {
       await this.#showFailure(change, error as Failure)
       setBusy(false)
     }
   }
 
-  async #send(change: Change, isChecked: boolean): Promise<Changed> {
+  #outcomeOf({ parameters: { limit } }: Change, changed: Changed, isRepeated: boolean) {
+    const [wanted, words] = [Number(limit ?? 1), this.#write.outcome(changed)]
+    const isWhole = (changed.count ?? wanted) >= wanted
+    if (limit === undefined) return { isWhole, outcome: isWhole ? words : 'This change had been made already.' }
+    const others = `; the others have changed${isRepeated ? ', maybe by the attempt that got no answer' : ''}`
+    return { isWhole, outcome: `${count(changed.count)} of ${count(wanted)} ${words}${isWhole ? '' : others}.` }
+  }
+
+  async #send(change: Change, isChecked: boolean): Promise<{ changed: Changed; isRepeated: boolean }> {
     const text = JSON.stringify(change)
     if (this.#inDoubt?.change !== text) this.#inDoubt = undefined
     // `randomUUID` needs a secure context.
@@ -101,8 +118,9 @@ export class Writer {
       try {
         const flags = { ...(isChecked && { checked: 'true' }), ...(this.isInDoubt && { again: 'true' }) }
         const changed = await send(change, { attempt: id, ...flags })
+        const isRepeated = this.isInDoubt
         this.#inDoubt = undefined
-        return changed
+        return { changed, isRepeated }
       } catch (error) {
         if (!(error as Failure).isInDoubt) throw error
         this.#inDoubt = { change: text, id }
