@@ -4,16 +4,13 @@
  */
 import { AsyncResource } from 'node:async_hooks'
 
-const TYPE = 'vivarium.callback'
-
 /** Calls a function in a context that was captured earlier. */
 export type InContext = <Args extends unknown[], R>(callback: (...args: Args) => R, ...args: Args) => R
 
 /** Captures the current context. */
 export function currentContext(): InContext {
-  const captured = new AsyncResource(TYPE)
-  // Each call gets a copy. Before Node.js 24, `enterWith` writes to the resource, where the next call would find it.
-  return (callback, ...args) => captured.runInAsyncScope(copy).runInAsyncScope(callback, undefined, ...args)
+  const captured = new AsyncResource('vivarium.callback')
+  return (callback, ...args) => captured.runInAsyncScope(callback, undefined, ...args)
 }
 
 /** Returns a function that calls `callback` in the current context, and starts its lazy result there. */
@@ -21,10 +18,6 @@ export function bindContext<Args extends unknown[], R>(callback: (...args: Args)
   const inContext = currentContext()
   const call = (args: Args): R => started(callback(...args))
   return (...args) => inContext(call, args)
-}
-
-function copy(): AsyncResource {
-  return new AsyncResource(TYPE)
 }
 
 /** False for other thenables: a query builder runs its query at each `then`. Jest has promises of another realm. */

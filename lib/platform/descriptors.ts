@@ -1,7 +1,6 @@
 /**
  * Keeps a passing shortage of file descriptors from becoming a lasting failure.
- * Node.js 20 remembers a module or a package.json that it could not read, until the thread ends. So no load may begin
- * during a shortage.
+ * Node.js remembers an import that a shortage has interrupted, until the thread ends. So no load may begin during one.
  */
 import { errorChain, fieldOf } from '../model/errors.ts'
 
@@ -18,8 +17,8 @@ export function isShortage(error: unknown): boolean {
 /** Throws EMFILE or ENFILE, unless some descriptors are free. @param purpose such as `load rxjs` */
 export function requireDescriptors(purpose: string): void {
   // An import of node:fs would load Node's streams with this package.
-  const fs = process.getBuiltinModule?.('node:fs')
-  if (fs === undefined || process.platform === 'win32') return
+  const fs = process.getBuiltinModule('node:fs')
+  if (process.platform === 'win32') return
   const opened: number[] = []
   try {
     while (opened.length < SPARE_DESCRIPTORS) opened.push(fs.openSync('/dev/null', 'r'))

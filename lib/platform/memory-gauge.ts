@@ -139,7 +139,7 @@ function ownHeapLimit(): number {
  */
 export function oldGenerationLimit(heapLimit: number, flags: string, youngMiB: number | undefined): number {
   const semiMiB = heapFlag(flags, 'semi-space-size') || (youngMiB ?? 0) / 3
-  const oldMiB = oldSpaceMiB(flags, process.constrainedMemory?.(), totalmem())
+  const oldMiB = oldSpaceMiB(flags, process.constrainedMemory(), totalmem())
   const limit = semiMiB > 0 ? heapLimit - 3 * 2 ** Math.ceil(Math.log2(semiMiB)) * MIB : oldMiB * MIB
   return limit > 0 && limit < heapLimit ? limit : heapLimit
 }

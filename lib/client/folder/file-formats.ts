@@ -95,7 +95,10 @@ const loadYaml = loadOnce<typeof import('./yaml-file.ts')>(() =>
 )
 const loadToml = loadOnce(() => withParser('smol-toml', () => import('./toml-file.ts')))
 
-/** Finds the package first: Node.js 20 takes it for missing for good, if the descriptors run out during the import. */
+/**
+ * Finds the package first. Node.js 26.0 takes it for missing for good, if the descriptors run out during the import.
+ * 26.15 does not.
+ */
 async function withParser<T>(name: string, load: () => Promise<T>): Promise<T> {
   try {
     resolveInstalled(name)

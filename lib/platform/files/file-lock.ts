@@ -77,7 +77,7 @@ function lockByCommand(descriptor: number): Promise<'locked' | 'held' | 'unable'
   })
 }
 
-/** Node.js 20 pads an abstract name with zeros, and versions from 22 on do not. So all take the padded form. */
+/** Earlier releases of vivarium hold the name that is padded with zeros, and must still exclude this one. */
 function nameOf(descriptor: number): string {
   const { dev, ino } = fstatSync(descriptor)
   return `\0vivarium/${dev}:${ino}`.padEnd(NAME_BYTES, '\0')

@@ -117,7 +117,7 @@ export class ApiServer {
     const json = { accept, 'content-type': 'application/json', 'user-agent': 'vivarium' }
     const url = `${server}/api/v1/namespaces/${namespace}/${path}`
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      // From Node.js 22 on, an import of node:http also loads its WebSocket client, which takes megabytes.
+      // An import of node:http also loads its WebSocket client, which takes megabytes.
       const send = url.startsWith('http:') ? process.getBuiltinModule('node:http').request : request
       send(url, { ...options, headers: { ...headers, ...json } }, resolve)
         .on('error', reject)

@@ -18,7 +18,7 @@ export function onSkippedExit(callback: () => void): () => void {
   })
   // Node.js emits `uncaughtException` right after this event, so `emit` is wrapped only for that moment.
   const monitor = (): void => {
-    if (process.hasUncaughtExceptionCaptureCallback?.()) return
+    if (process.hasUncaughtExceptionCaptureCallback()) return
     const restoreEmit = wrap('emit', (emit, event) => {
       if (event === 'uncaughtException' || event === 'exit') restoreEmit()
       let isFatal = event === 'uncaughtException'

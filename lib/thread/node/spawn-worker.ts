@@ -69,7 +69,7 @@ function spawn(byDefault: boolean): Spawned {
   const worker = newWorker(workerScript(), {
     ...(byDefault && withoutPreloads()),
     workerData,
-    resourceLimits: heapLimits(process.constrainedMemory?.(), totalmem(), processFlags()),
+    resourceLimits: heapLimits(process.constrainedMemory(), totalmem(), processFlags()),
     transferList: [messages.port2, calls.port2],
   })
   notePeerThread(worker)

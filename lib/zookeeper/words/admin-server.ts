@@ -47,7 +47,7 @@ export class AdminServer {
     this.#snapshots = dependencies.snapshots && new SnapshotCommand(dependencies.snapshots)
     const { idleTimeoutMs } = dependencies.options
     const timeouts = { headersTimeout: idleTimeoutMs, requestTimeout: idleTimeoutMs }
-    // From Node.js 22 on, an import of node:http also loads its WebSocket client, which takes megabytes.
+    // An import of node:http also loads its WebSocket client, which takes megabytes.
     const { createServer } = process.getBuiltinModule('node:http')
     this.#server = createServer(timeouts, (request, response) => void this.#handle(request, response))
     this.#server.setTimeout(idleTimeoutMs)

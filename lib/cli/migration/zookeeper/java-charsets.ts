@@ -34,8 +34,7 @@ function encoderOf(name: string, hasPairs: boolean): Encoder {
   const decoder = new TextDecoder(name)
   const table = new Map<string, readonly number[]>()
   const add = (...bytes: number[]): void => {
-    // Without `stream`, some releases of Node.js decode windows-1252 as ISO 8859-1.
-    const letter = decoder.decode(Uint8Array.from(bytes), { stream: true }) + decoder.decode()
+    const letter = decoder.decode(Uint8Array.from(bytes))
     if (letter.length === 1 && !table.has(letter)) table.set(letter, bytes)
   }
   for (let first = 0; first < 0x100; first++) add(first)
