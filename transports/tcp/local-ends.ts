@@ -21,8 +21,8 @@ export class LocalEnds {
     const address = localOf(socket)
     if (socket.destroyed) return
     if (isLoopback(address) || !(this.#sockets.has(address) || this.#listed()?.includes(address))) return
-    const sockets = this.#sockets.get(address) ?? new Set()
-    this.#sockets.set(address, sockets.add(socket))
+    const sockets = this.#sockets.getOrInsertComputed(address, () => new Set())
+    sockets.add(socket)
     socket.once('close', () => sockets.delete(socket) && sockets.size === 0 && this.#sockets.delete(address))
   }
 

@@ -1,13 +1,12 @@
 /** Asks the instances that follow a path what they would make of a change, before it is written (W18). */
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
-import {
-  type CandidateZnode,
-  type ConsumerList,
-  type ConsumerState,
-  type Instance,
-  type TypedText,
-  toBase64,
-  type Verdict,
+import type {
+  CandidateZnode,
+  ConsumerList,
+  ConsumerState,
+  Instance,
+  TypedText,
+  Verdict,
 } from '../../model/messages/consumers.ts'
 import { isWithin } from '../../model/tree/path.ts'
 import type { Client } from '../client.ts'
@@ -92,7 +91,7 @@ async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnod
 }
 
 function candidateOf(znodes: readonly ProposedZnode[]): CandidateZnode[] {
-  const candidate = znodes.map(({ path, data, texts }) => ({ path, data: data && toBase64(data), texts }))
+  const candidate = znodes.map(({ path, data, texts }) => ({ path, data: data ? data.toBase64() : data, texts }))
   if (new TextEncoder().encode(JSON.stringify(candidate)).length <= (CANDIDATE_KIB_MAX * 1024 * 4) / 3) return candidate
   throw new ZooKeeperError('DATA_TOO_LARGE', `the instances can check a change of at most ${CANDIDATE_KIB_MAX} KiB`)
 }

@@ -47,8 +47,7 @@ export async function createInGroup(
   // A traced write carries the context of its own call.
   if (span !== undefined || signal?.aborted || ms <= 0) return 'alone'
   const group = groupFor(requests, step, scope)
-  const create = group.creates.get(step.path) ?? { step, calls: [] }
-  group.creates.set(step.path, create)
+  const create = group.creates.getOrInsertComputed(step.path, () => ({ step, calls: [] }))
   const answer = new Promise<GroupedResult>((resolve, reject) => create.calls.push({ scope, resolve, reject }))
   // The answer `alone` comes within this microtask, so a call without a group needs no timer.
   await undefined

@@ -45,7 +45,7 @@ export async function upsert(
 ): Promise<Stat> {
   const number = calls++
   const { identity, clock, chroot } = requests
-  const creating = creations.get(identity) ?? creations.set(identity, new Map()).get(identity)!
+  const creating = creations.getOrInsertComputed(identity, () => new Map())
   const set = (within = scope) => except('NO_NODE', requests.set(path, data, undefined, within))
   const setAfter = (waiters: Waiter[]) =>
     waitFor<Promise<Stat | undefined>>(

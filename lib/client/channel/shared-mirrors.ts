@@ -19,8 +19,8 @@ export class SharedMirrors {
 
   /** Returns a function that removes the mirror. */
   add(codec: Codec<unknown>, mirror: DecodedZnodes): () => void {
-    const others = this.#mirrors.get(codec) ?? new Set()
-    this.#mirrors.set(codec, others.add(mirror))
+    const others = this.#mirrors.getOrInsertComputed(codec, () => new Set())
+    others.add(mirror)
     return () => {
       others.delete(mirror)
       if (others.size === 0) this.#mirrors.delete(codec)

@@ -41,8 +41,7 @@ export class UpdateLocks {
   /** Resolves with true when `acquired` does, or with false as soon as a holder waits for its turn. */
   async acquiredUnlessBlocked(path: string, acquired: Promise<void>): Promise<boolean> {
     if (this.#blocked.has(path)) return false
-    const listeners = this.#listeners.get(path) ?? new Set()
-    this.#listeners.set(path, listeners)
+    const listeners = this.#listeners.getOrInsertComputed(path, () => new Set())
     return new Promise(resolve => {
       const listener = (): void => resolve(false)
       listeners.add(listener)
@@ -57,10 +56,7 @@ export class UpdateLocks {
   /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */
   request(path: string): UpdateLock {
     const acquired = this.#tails.get(path)
-    let release = (): void => undefined
-    const released = new Promise<void>(resolve => {
-      release = resolve
-    })
+    const { promise: released, resolve: release } = Promise.withResolvers<void>()
     const end = acquired === undefined ? released : acquired.then(() => released)
     this.#tails.set(path, end)
     void end.then(() => {

@@ -197,7 +197,7 @@ class Values {
     for (const source of Array.isArray(sources) ? sources : [sources]) {
       if (typeof source !== 'object' || source === null || Array.isArray(source))
         this.#fail(key, '<< takes a map, such as *defaults, or a list of maps')
-      for (const [name, value] of Object.entries(source)) if (!fields.has(name)) fields.set(name, value)
+      for (const [name, value] of Object.entries(source)) fields.getOrInsert(name, value)
     }
   }
 

@@ -23,7 +23,7 @@ export function candidateFor<T>(copy: MirrorCopy<T>, znodes: readonly CandidateZ
   const changes = new Map<string, MirroredZnode<T> | undefined>()
   for (const { path, data } of znodes) {
     if (data === undefined) continue
-    const bytes = data === null ? undefined : Uint8Array.from(atob(data), byte => byte.charCodeAt(0))
+    const bytes = data === null ? undefined : Uint8Array.fromBase64(data)
     changes.set(copy.nameOf(path), bytes && { ...copy.tryDecode(path, bytes), stat: NO_STAT })
   }
   const texts = znodes.flatMap(({ path, texts = [] }) => {

@@ -8,8 +8,11 @@ const clients = new WeakMap<object, { readonly byPath: Map<string, number>; tota
 
 /** Counts an open mirror until the returned function is called. */
 export function countOpen(internals: Pick<ClientInternals, 'warn'>, path: string): () => void {
-  const open = clients.get(internals) ?? { byPath: new Map<string, number>(), total: 0, hasWarned: false }
-  clients.set(internals, open)
+  const open = clients.getOrInsertComputed(internals, () => ({
+    byPath: new Map<string, number>(),
+    total: 0,
+    hasWarned: false,
+  }))
   const add = (count: number): void => {
     open.total += count
     open.byPath.set(path, (open.byPath.get(path) ?? 0) + count)

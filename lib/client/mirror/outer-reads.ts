@@ -26,8 +26,7 @@ let present: Period | undefined
 /** @param key undefined for a read of the whole copy */
 export function noteRead(copy: { peek(): unknown }, key: string | undefined): void {
   if (present === undefined) return
-  if (!present.reads.has(copy)) present.reads.set(copy, { state: copy.peek(), keys: new Set() })
-  const reads = present.reads.get(copy)!
+  const reads = present.reads.getOrInsertComputed(copy, () => ({ state: copy.peek(), keys: new Set() }))
   if (key === undefined || reads.keys?.size === KEYS_MAX) reads.keys = undefined
   else reads.keys?.add(key)
 }

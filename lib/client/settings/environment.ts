@@ -182,7 +182,7 @@ class Spellings {
 
   add(name: string): void {
     this.#names.add(name)
-    if (!this.#byLetters.has(lettersOf(name))) this.#byLetters.set(lettersOf(name), name)
+    this.#byLetters.getOrInsert(lettersOf(name), name)
   }
 
   get all(): string[] {

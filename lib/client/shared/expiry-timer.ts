@@ -55,7 +55,7 @@ export class ExpiryTimer {
     if (time === NEVER) return void this.#times.delete(key)
     this.#times.set(key, time)
     const slot = slotOf(time)
-    if (time > this.#lastNow) this.#slots.set(slot, (this.#slots.get(slot) ?? new Set<string>()).add(key))
+    if (time > this.#lastNow) this.#slots.getOrInsertComputed(slot, () => new Set()).add(key)
     if (this.#cancel === undefined) this.#schedule()
   }
 

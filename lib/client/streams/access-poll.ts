@@ -64,8 +64,7 @@ export class AccessPoll {
     const session = this.#session
     const { clock } = session.channel
     this.#cancel = clock.schedule(this.#expected!.acl === HIDDEN ? HIDDEN_POLL_MS : READABLE_POLL_MS, () => {
-      if (!queues.has(session)) queues.set(session, new PollQueue(clock))
-      this.#cancel = queues.get(session)!.add(this.#kind, () => this.#poll())
+      this.#cancel = queues.getOrInsertComputed(session, () => new PollQueue(clock)).add(this.#kind, () => this.#poll())
     })
   }
 

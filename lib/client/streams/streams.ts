@@ -273,8 +273,7 @@ export class Streams {
       }
     }
     return this.#unlessEnded(() => {
-      const running = this.#running.get(key) ?? sharedState(start, () => this.#running.delete(key))
-      this.#running.set(key, running)
+      const running = this.#running.getOrInsertComputed(key, () => sharedState(start, () => this.#running.delete(key)))
       return running as Observable<V>
     })
   }

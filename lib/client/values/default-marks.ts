@@ -16,7 +16,7 @@ const PREFIX = '\0default '
 export function withMarks(value: unknown, paths: readonly Path[], depth = 0): string {
   if (paths.length === 0 || !isPlainObject(value)) return JSON.stringify(value)
   const byName = new Map<unknown, Path[]>()
-  for (const path of paths) if (byName.get(path[depth])?.push(path) === undefined) byName.set(path[depth], [path])
+  for (const path of paths) byName.getOrInsert(path[depth], []).push(path)
   const fields = Object.keys(value).map(name => {
     const below = byName.get(name) ?? []
     const isMarked = below.some(path => path.length === depth + 1)

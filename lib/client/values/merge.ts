@@ -257,7 +257,7 @@ export class Merge {
   }
 
   #touch(holder: object, key: unknown): void {
-    this.touched.set(holder, (this.touched.get(holder) ?? new Set()).add(key))
+    this.touched.getOrInsertComputed(holder, () => new Set()).add(key)
   }
 
   #refusal(path: Path = this.#path): Error {
@@ -301,7 +301,7 @@ export function groupBy<T>(values: Iterable<T>, nameOf: (value: T) => string | u
   const groups = new Map<unknown, T[]>()
   for (const value of values) {
     const name = nameOf(value)
-    if (name !== undefined && groups.get(name)?.push(value) === undefined) groups.set(name, [value])
+    if (name !== undefined) groups.getOrInsert(name, []).push(value)
   }
   return groups
 }

@@ -7,7 +7,8 @@ const warned = new WeakMap<Warner, Set<string>>()
 
 /** Once for each `warner`, which as a rule is the internals of a client. @param message one of a small set */
 export function warnOnce(warner: Warner, message: string, fields: Readonly<Record<string, unknown>>): void {
-  if (warned.get(warner)?.has(message)) return
-  warned.set(warner, new Set(warned.get(warner)).add(message))
+  const messages = warned.getOrInsertComputed(warner, () => new Set())
+  if (messages.has(message)) return
+  messages.add(message)
   warner.warn(message, fields)
 }

@@ -94,8 +94,7 @@ export class PeerReads {
     this.#dependencies = dependencies
     this.#announce = announce
     this.#send = send
-    this.#historyReads = historyReads.get(dependencies) ?? new HistoryReads()
-    historyReads.set(dependencies, this.#historyReads)
+    this.#historyReads = historyReads.getOrInsertComputed(dependencies, () => new HistoryReads())
   }
 
   /** Never rejects. */

@@ -98,8 +98,7 @@ export class CopyCheck {
     const byAcl: ZnodesByAcl = new Map()
     for (const path of paths) {
       const { acl, mzxid } = tree.get(path)!
-      const group = byAcl.get(acl) ?? { lastSet: ZERO, paths: [] }
-      byAcl.set(acl, group)
+      const group = byAcl.getOrInsertComputed(acl, () => ({ lastSet: ZERO, paths: [] }))
       group.lastSet = later(group.lastSet, mzxid)
       group.paths.push(path)
       for (const name of tree.childrenOf(path)) {

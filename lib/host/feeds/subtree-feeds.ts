@@ -258,9 +258,7 @@ export class SubtreeFeeds {
       this.#restricted.add(subscription)
       return
     }
-    const others = this.#live.get(subscription.path)
-    if (others === undefined) this.#live.set(subscription.path, new Set([subscription]))
-    else others.add(subscription)
+    this.#live.getOrInsertComputed(subscription.path, () => new Set()).add(subscription)
   }
 
   #leave(subscription: Subscription): void {

@@ -122,7 +122,7 @@ function listServices({ core }: ListDependencies, filter: string): Inspections['
     const slash = author.lastIndexOf('/')
     if (slash < 1 || !author.includes(filter)) continue
     const service = author.slice(0, slash)
-    services.set(service, (services.get(service) ?? new Set<string>()).add(author.slice(slash + 1)))
+    services.getOrInsertComputed(service, () => new Set()).add(author.slice(slash + 1))
   }
   const rowOf = (service: string): InspectedService => {
     const hosts = [...services.get(service)!].sort()

@@ -56,8 +56,7 @@ interface Work {
 const indexes = new WeakMap<DataTree, WorkIndex>()
 
 export function readWork(tree: DataTree, clock: WorkClock): Promise<Work> {
-  const index = indexes.get(tree) ?? new WorkIndex(tree)
-  indexes.set(tree, index)
+  const index = indexes.getOrInsertComputed(tree, () => new WorkIndex(tree))
   return index.read(clock)
 }
 

@@ -163,8 +163,7 @@ export class Dialers {
     }
     for (const [address, { wanted }] of targets) {
       if (!wanted || this.#inHandshake.has(address)) continue
-      if (!this.#dialers.has(address)) this.#dialers.set(address, this.#makeDialer(address))
-      this.#dialers.get(address)!.dialLater()
+      this.#dialers.getOrInsertComputed(address, () => this.#makeDialer(address)).dialLater()
     }
   }
 

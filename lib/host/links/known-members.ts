@@ -199,7 +199,7 @@ export class KnownMembers {
 
 function byId(members: readonly Member[]): ReadonlyMap<PeerId, readonly Member[]> {
   const entries = new Map<PeerId, Member[]>()
-  for (const member of members) if (entries.get(member.id)?.push(member) === undefined) entries.set(member.id, [member])
+  for (const member of members) entries.getOrInsert(member.id, []).push(member)
   return entries
 }
 

@@ -24,8 +24,8 @@ export function closeTogether(
   timeout: number,
 ): () => Promise<void> {
   const shutdown = Reflect.get(zk, SHUTDOWN) as Shutdown
-  const open = applications.get(shutdown) ?? new Set()
-  applications.set(shutdown, open.add(app))
+  const open = applications.getOrInsertComputed(shutdown, () => new Set())
+  open.add(app)
   shutdown.adopt()
   // A call of `zk.close()` after the last request may come from a hook, for which the application waits.
   const work: Work = { timeout, awaits: ({ wasStopping }) => wasStopping && !shutdown.http.isBusy }

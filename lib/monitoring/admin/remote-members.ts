@@ -113,9 +113,10 @@ export class RemoteMembers implements Source {
     if (signal.aborted) return []
     return Promise.all(
       statuses.flat().map(status => {
-        const member =
-          this.#members.get(status.server) ?? new RemoteMember(this.#target, status.server, this.#options, this.#clock)
-        this.#members.set(status.server, member)
+        const member = this.#members.getOrInsertComputed(
+          status.server,
+          () => new RemoteMember(this.#target, status.server, this.#options, this.#clock),
+        )
         return member.query(status)
       }),
     )

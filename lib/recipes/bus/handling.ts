@@ -9,20 +9,17 @@ import type { ClientClock } from '../../platform/clock.ts'
 export const handlingContext = new AsyncLocalStorage<Handling>()
 
 export class Handling {
-  readonly ended: Promise<void>
+  readonly #end = Promise.withResolvers<void>()
+  readonly ended = this.#end.promise
   isRunning = true
   /** The signal of the lease, once the handler has read it. */
   signal: AbortSignal | undefined
   readonly #clock: ClientClock
   readonly #rootBeganAt: number
-  #resolve!: () => void
 
   constructor(clock: ClientClock, rootAgeMs: number) {
     this.#clock = clock
     this.#rootBeganAt = clock.now() - rootAgeMs
-    this.ended = new Promise(resolve => {
-      this.#resolve = resolve
-    })
   }
 
   /** The time since the handler of the root began. */
@@ -36,7 +33,7 @@ export class Handling {
 
   end(): void {
     this.isRunning = false
-    this.#resolve()
+    this.#end.resolve()
   }
 }
 

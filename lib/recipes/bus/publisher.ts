@@ -81,7 +81,7 @@ export class Publisher implements Protocol {
     if (type === Type.SUBSCRIBE) {
       const receiver = this.#receivers.get(link)!
       receiver.subjects.add(name)
-      this.#bySubject.set(name, (this.#bySubject.get(name) ?? new Set<Receiver>()).add(receiver))
+      this.#bySubject.getOrInsertComputed(name, () => new Set()).add(receiver)
       link.send(encodeFrame(Type.SUBSCRIBED, number, name, this.#hasPublished ? HAS_PUBLISHED : null))
     } else if (type === Type.UNSUBSCRIBE) this.#remove(this.#receivers.get(link)!, name)
     else if (type === Type.READY) this.#receivers.get(link)!.isReady = true

@@ -69,8 +69,7 @@ export async function lifeLeftForReadMs(znode: CountedZnode, stat: Stat, signal?
 /** Records when this client first saw this state of a counter with a `ttl`. */
 export function noteSeen(znode: CountedZnode, stat: Stat): void {
   const internals = internalsOf(znode.zk)
-  const seen = firstSeen.get(internals) ?? new FirstSeen()
-  firstSeen.set(internals, seen)
+  const seen = firstSeen.getOrInsertComputed(internals, () => new FirstSeen())
   seen.note(serverPathOf(znode), stat, internals.clock)
   if (seen.size > SEEN_MAX) seen.delete(seen.keys().next().value!)
 }

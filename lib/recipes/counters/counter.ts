@@ -154,8 +154,7 @@ function add(znode: CountedZnode, amount: number, signal: AbortSignal): Promise<
   const { zk, path, ttl } = znode
   // A batch has the `ttl` of its first addition.
   const key = `${path}\0${ttl}`
-  const paths = busy.get(zk) ?? new Map<string, Additions>()
-  busy.set(zk, paths)
+  const paths = busy.getOrInsertComputed(zk, () => new Map())
   let additions = paths.get(key)
   if (additions === undefined) {
     additions = new Additions(znode)

@@ -184,9 +184,7 @@ export class Group<T = unknown> {
   get members$(): Observable<readonly GroupMember<T>[]> {
     const known = new WeakMap<SubtreeZnode<Uint8Array>, GroupMember<T>>()
     const shown = (path: string, znode: SubtreeZnode<Uint8Array>): GroupMember<T> => {
-      const member = known.get(znode) ?? memberOf<T>(path, znode.value, znode.stat)
-      known.set(znode, member)
-      return member
+      return known.getOrInsertComputed(znode, () => memberOf<T>(path, znode.value, znode.stat))
     }
     return (this.#zk as Client)
       .withCodec(raw)

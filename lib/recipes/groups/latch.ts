@@ -86,8 +86,8 @@ export class Latch {
         if (part.lastIndexOf('/') !== this.path.length)
           throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: part must not have a slash: ${options.part}`)
         const report = async (limit: ConcurrencyLimit): Promise<number> => {
-          let makeWay!: () => void
-          await limit.enter(signal, new Promise(resolve => (makeWay = resolve)))
+          const { promise: madeWay, resolve: makeWay } = Promise.withResolvers<void>()
+          await limit.enter(signal, madeWay)
           return untilDone(this.#internals, signal, () => this.#report(part, signal, makeWay)).finally(makeWay)
         }
         return reports.use(

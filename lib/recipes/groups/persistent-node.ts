@@ -51,9 +51,7 @@ interface Change<T> {
   value: T | undefined
   /** How many calls of `set` were merged into this change. */
   calls: number
-  readonly done: Promise<void>
-  readonly resolve: () => void
-  readonly reject: (error: unknown) => void
+  readonly done: PromiseWithResolvers<void>
 }
 
 /**
@@ -146,11 +144,11 @@ export class PersistentNode<T> implements AsyncDisposable {
     if (this.#end !== undefined) return Promise.reject(this.#end)
     if (this.#closed !== undefined) return Promise.reject(this.#closedError())
     const write = (): Promise<void> => {
-      this.#change ??= newChange()
+      this.#change ??= { value, calls: 0, done: Promise.withResolvers<void>() }
       this.#change.value = value
       this.#change.calls += 1
       this.#wake()
-      return this.#change.done
+      return this.#change.done.promise
     }
     const limits = limitsIn('PersistentNode.set', options)
     if (limits === undefined) return write().catch(rethrowWithCallers)
@@ -214,7 +212,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   #finish(error: unknown): void {
     const { aborted, reason } = this.#closing.signal
     this.#end = aborted ? reason : error
-    this.#change?.reject(this.#end)
+    this.#change?.done.reject(this.#end)
     this.#change = undefined
     if (hasCode(this.#end, 'CLOSED')) this.#present.complete()
     else this.#present.error(error)
@@ -237,7 +235,7 @@ export class PersistentNode<T> implements AsyncDisposable {
       } catch (error) {
         if (change === undefined || signal.aborted || this.#internals.session !== session) throw error
         this.#change = undefined
-        change.reject(error)
+        change.done.reject(error)
         continue
       }
       if (!written) await retry.after(new ZooKeeperError('NODE_EXISTS', `${this.path}: changed since it was read`))
@@ -245,7 +243,7 @@ export class PersistentNode<T> implements AsyncDisposable {
       this.#value = value
       if (change.calls !== calls) continue
       this.#change = undefined
-      change.resolve()
+      change.done.resolve()
     }
   }
 
@@ -313,14 +311,4 @@ export class PersistentNode<T> implements AsyncDisposable {
       this.#group?.taken(owner)
     })
   }
-}
-
-function newChange<T>(): Change<T> {
-  let resolve = (): void => undefined
-  let reject = (_: unknown): void => undefined
-  const done = new Promise<void>((resolved, rejected) => {
-    resolve = resolved
-    reject = rejected
-  })
-  return { value: undefined, calls: 0, done, resolve, reject }
 }

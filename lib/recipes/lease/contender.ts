@@ -75,9 +75,8 @@ export async function createContender(
 export async function createContenders(zk: AnyClient, joining: Joining, signal: AbortSignal): Promise<OwnContender[]> {
   const internals = internalsOf(zk)
   const path = joining.parents[0]!
-  const limits = joins.get(internals) ?? new Map<string, Joins>()
-  const limit = limits.get(path) ?? new Joins(callsAtOnce(internals, JOINS_AT_ONCE))
-  joins.set(internals, limits.set(path, limit))
+  const limits = joins.getOrInsertComputed(internals, () => new Map())
+  const limit = limits.getOrInsertComputed(path, () => new Joins(callsAtOnce(internals, JOINS_AT_ONCE)))
   await limit.acquire(signal)
   try {
     for (const retry = new Retry(internals, signal); ;) {
@@ -273,11 +272,10 @@ interface Writer {
 const writers = new WeakMap<AnyClient, Writer>()
 
 function writerOf(client: AnyClient): Writer {
-  if (!writers.has(client)) {
+  return writers.getOrInsertComputed(client, () => {
     const zk = client.withCodec(text)
-    writers.set(client, { zk, creates: new GroupedWrites(zk), deletes: new GroupedWrites(zk) })
-  }
-  return writers.get(client)!
+    return { zk, creates: new GroupedWrites(zk), deletes: new GroupedWrites(zk) }
+  })
 }
 
 function countMissing(parents: readonly Parent[]): number {

@@ -309,12 +309,11 @@ export async function untilEnd(session: HeldSession, work: (over: AbortSignal) =
 const sessionEnds = new WeakMap<HeldSession, AbortSignal>()
 
 function endOf(session: HeldSession): AbortSignal {
-  const known = sessionEnds.get(session)
-  if (known !== undefined) return known
-  const over = new AbortController()
-  session.onEnd(() => over.abort())
-  sessionEnds.set(session, over.signal)
-  return over.signal
+  return sessionEnds.getOrInsertComputed(session, () => {
+    const over = new AbortController()
+    session.onEnd(() => over.abort())
+    return over.signal
+  })
 }
 
 /** An operator for a recipe that acts on states. A stale state may be outdated, so nothing may be decided on it. */

@@ -128,8 +128,7 @@ export class LimitedKeys {
       const { silentMs } = times
       if (silentMs > Math.max(timeout, this.#timeout) - 0.5)
         throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(silentMs)} ms`)
-      tokens = this.#keys.get(key) ?? this.#newTokens(key)
-      this.#keys.set(key, tokens)
+      tokens = this.#keys.getOrInsertComputed(key, () => this.#newTokens(key))
       return tokens.ask(question, ended).catch(error => {
         throw purpose === 'refund' && ended.aborted ? inDoubt(error) : error
       })

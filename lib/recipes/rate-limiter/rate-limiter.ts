@@ -157,8 +157,7 @@ export class RateLimiter {
       const first = this.#acquiring.has(key) ? undefined : await take(signal)
       if (first?.allowed) return first
       beforeWaiting(signal)
-      const queue = this.#acquiring.get(key) ?? new ConcurrencyLimit(1)
-      this.#acquiring.set(key, queue)
+      const queue = this.#acquiring.getOrInsertComputed(key, () => new ConcurrencyLimit(1))
       try {
         return await queue.run(signal, () => attempts(signal))
       } finally {

@@ -38,8 +38,10 @@ export class TopicSource {
     this.#zk = zk
     this.#layout = layout
     this.#unused = unused
-    this.#limit = limits.get(internals) ?? new ConcurrencyLimit(callsAtOnce(internals, READS_AT_ONCE))
-    limits.set(internals, this.#limit)
+    this.#limit = limits.getOrInsertComputed(
+      internals,
+      () => new ConcurrencyLimit(callsAtOnce(internals, READS_AT_ONCE)),
+    )
   }
 
   /** Calls `read` at once. @param zk has the codec `raw` */

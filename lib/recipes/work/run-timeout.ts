@@ -16,8 +16,7 @@ interface Run {
 const timeouts = new WeakMap<Lease, AbortController>()
 
 function timeoutOf(lease: Lease): AbortController {
-  if (!timeouts.has(lease)) timeouts.set(lease, new AbortController())
-  return timeouts.get(lease)!
+  return timeouts.getOrInsertComputed(lease, () => new AbortController())
 }
 
 /** Aborts when the lease's work reaches `runTimeoutMs`. A graceful stop may have aborted `lease.signal` before. */

@@ -11,8 +11,7 @@ type Listeners = Map<string, { readonly listener: Listener; readonly key: () => 
 const listenersIn = new WeakMap<VirtualNetwork, Listeners>()
 
 export function virtualBusNetwork(network: VirtualNetwork, machine: PeerId, process: VirtualProcess): BusNetwork {
-  const listeners: Listeners = listenersIn.get(network) ?? new Map()
-  listenersIn.set(network, listeners)
+  const listeners: Listeners = listenersIn.getOrInsertComputed(network, () => new Map())
 
   async function open({ id, key, accept }: BusInstance): Promise<BusEndpoint> {
     let target = ''

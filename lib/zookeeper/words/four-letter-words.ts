@@ -245,8 +245,7 @@ function bySecond(connections: Iterable<ClientConnection>, wallOf: ServerView['w
   const seconds = new Map<number, string[]>()
   for (const { origin, session, endsAt } of connections) {
     const second = Math.ceil(wallOf(endsAt) / 1000) * 1000
-    const ending = seconds.get(second) ?? []
-    seconds.set(second, ending)
+    const ending = seconds.getOrInsert(second, [])
     ending.push(`ip: /${origin.remote} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
   }
   return seconds

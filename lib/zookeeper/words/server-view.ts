@@ -49,9 +49,7 @@ export function watchersByPath(lists: ServerLists): Map<string, SessionId[]> {
   const watchers = new Map<string, SessionId[]>()
   for (const [session, paths] of lists.watched())
     for (const path of paths) {
-      const known = watchers.get(path)
-      if (known === undefined) watchers.set(path, [session])
-      else known.push(session)
+      watchers.getOrInsert(path, []).push(session)
     }
   return watchers
 }

@@ -92,8 +92,7 @@ export class TestBeforeRestore {
   /** A peer that opens refuses queries without its name. So does one of another fleet, so the wait has a limit. */
   #mayBeOpening(answer: JoinResponse, process: string, now: number): boolean {
     if (answer.kind !== 'refused' || !answer.isReached) return false
-    if (!this.#refusedSince.has(process)) this.#refusedSince.set(process, now)
-    return now < this.#refusedSince.get(process)! + OPENING_MS
+    return now < this.#refusedSince.getOrInsert(process, now) + OPENING_MS
   }
 }
 

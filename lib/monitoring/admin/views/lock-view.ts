@@ -136,9 +136,7 @@ function entriesOf(queue: string, names: readonly string[]): readonly Entry[] {
     return contender === undefined ? [] : [{ path: joinPath(queue, name), ...contender }]
   }
   // The numbers wrap at 32 bits.
-  const entries = known.get(names) ?? names.flatMap(entryOf).sort((a, b) => (a.number - b.number) | 0)
-  known.set(names, entries)
-  return entries
+  return known.getOrInsertComputed(names, () => names.flatMap(entryOf).sort((a, b) => (a.number - b.number) | 0))
 }
 
 async function contenderAt(

@@ -36,14 +36,12 @@ export async function inOrder<R>(
   work: (earlier: Promise<unknown> | undefined, letPass: () => void) => Promise<R>,
 ): Promise<R> {
   const internals = internalsOf(zk)
-  const calls = inProgress.get(internals) ?? new Map<string, Set<Promise<void>>>()
-  inProgress.set(internals, calls)
+  const calls = inProgress.getOrInsertComputed(internals, () => new Map())
   const keyOf = (kind: string): string => `${chrootOf(zk)}${path}\0${kind}`
   const earlier = after.flatMap(kind => [...(calls.get(keyOf(kind)) ?? [])])
-  let end!: () => void
-  const ended = new Promise<void>(resolve => (end = resolve))
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>()
   const keys = is.map(keyOf)
-  for (const key of keys) calls.set(key, (calls.get(key) ?? new Set<Promise<void>>()).add(ended))
+  for (const key of keys) calls.getOrInsert(key, new Set()).add(ended)
   const letPass = (): void => {
     for (const key of keys) if (calls.get(key)?.delete(ended) && calls.get(key)!.size === 0) calls.delete(key)
     end()

@@ -25,8 +25,8 @@ export class WaitingPuts<Call extends Put> {
     this.all.add(call)
     this.#items += call.data.length
     const number = this.#added++
-    const alike = this.#byPriority.get(call.priority) ?? new Map<Call, number>()
-    this.#byPriority.set(call.priority, alike.set(call, number))
+    const alike = this.#byPriority.getOrInsertComputed(call.priority, () => new Map())
+    alike.set(call, number)
     if (!isLarge(call)) this.#small.set(call, number)
   }
 

@@ -39,8 +39,11 @@ export class RunningItems {
 
   constructor(internals: ClientInternals) {
     this.#internals = internals
-    this.#client = clients.get(internals) ?? { suspects: new Set(), withLosses: new Set(), ends: new Subject() }
-    clients.set(internals, this.#client)
+    this.#client = clients.getOrInsertComputed(internals, () => ({
+      suspects: new Set(),
+      withLosses: new Set(),
+      ends: new Subject(),
+    }))
   }
 
   get count(): number {

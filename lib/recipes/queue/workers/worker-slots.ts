@@ -12,8 +12,7 @@ export class WorkerSlots {
   readonly ended: Promise<void>
   readonly #newTurn: () => Turn
   readonly #waits = new Set<AbortController>()
-  #resolve!: () => void
-  #reject!: (error: unknown) => void
+  readonly #end = Promise.withResolvers<void>()
   #limit = 0
   #count = 0
   #isStopped = false
@@ -21,10 +20,7 @@ export class WorkerSlots {
   /** @param newTurn returns the turns of one slot */
   constructor(newTurn: () => Turn) {
     this.#newTurn = newTurn
-    this.ended = new Promise((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-    })
+    this.ended = this.#end.promise
   }
 
   resize(limit: number): void {
@@ -38,11 +34,11 @@ export class WorkerSlots {
   stop(): void {
     this.resize(0)
     this.#isStopped = true
-    if (this.#count === 0) this.#resolve()
+    if (this.#count === 0) this.#end.resolve()
   }
 
   fail(error: unknown): void {
-    this.#reject(error)
+    this.#end.reject(error)
     this.stop()
   }
 
@@ -55,6 +51,6 @@ export class WorkerSlots {
       this.#waits.add(wait)
       await turn(wait.signal, taken).finally(taken)
     }
-    if (--this.#count === 0 && this.#isStopped) this.#resolve()
+    if (--this.#count === 0 && this.#isStopped) this.#end.resolve()
   }
 }

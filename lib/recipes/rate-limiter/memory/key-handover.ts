@@ -56,8 +56,7 @@ export class KeyHandover {
     for (const [at, slot] of (keys?.map(slotOf) ?? this.#counts.slots()).entries()) {
       const owner = this.#ownerOf(slot, failed)
       if (owner === undefined) continue
-      if (!parts.has(owner)) parts.set(owner, [])
-      room -= this.#counts.moveOut(slot, parts.get(owner)!, room, now, keys?.[at])
+      room -= this.#counts.moveOut(slot, parts.getOrInsert(owner, []), room, now, keys?.[at])
       if (room <= 0) break
     }
     return [...parts].filter(([, moved]) => moved.length > 0)

@@ -100,7 +100,7 @@ export class FleetServers implements Servers {
       const others = left.length === 1 ? left : left.filter(address => address !== this.#used)
       const path = others[this.#deps.random.uint32() % others.length]!
       tried.add(path)
-      if (!this.#failures.has(path)) this.#failures.set(path, 'no answer yet')
+      this.#failures.getOrInsert(path, 'no answer yet')
       yield { path, isPeer: true }
     }
   }
