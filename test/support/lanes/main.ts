@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { root } from '../built.ts'
 import { temporaryFolder } from '../temporary-folders.ts'
 import { slowestFiles } from './file-times.ts'
-import { laneOf, MIXED_LANES, pathInTests, testFiles, WORKERS } from './lanes.ts'
+import { laneOf, pathInTests, testFiles, WORKERS } from './lanes.ts'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 /** The objects of a simulation die young. A large young generation avoids copying them. */
@@ -25,8 +25,8 @@ const firstOption = rest.findIndex(word => word.startsWith('-'))
 const options = firstOption < 0 ? [] : rest.splice(firstOption)
 const paths = rest.map(pathInTests)
 
-const isChosen = (file: string) =>
-  chosen.includes(laneOf(file)!) || (chosen.includes('long') && MIXED_LANES.includes(laneOf(file)))
+// A file of any lane can have tests of the lane `long`.
+const isChosen = (file: string) => chosen.includes(laneOf(file)!) || chosen.includes('long')
 const named = testFiles().filter(file => paths.some(path => file.startsWith(path)))
 const files = paths.length === 0 ? testFiles().filter(isChosen) : names === 'unit' ? named.filter(isChosen) : named
 if (files.length === 0) {

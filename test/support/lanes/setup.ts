@@ -5,7 +5,7 @@ import * as fc from 'fast-check'
 import Mocha from 'mocha'
 import { removeTestFolders } from '../temporary-folders.ts'
 import { recordTime } from './file-times.ts'
-import { laneOf, laneOfTest, MIXED_LANES, pathInTests } from './lanes.ts'
+import { laneOfTest, pathInTests } from './lanes.ts'
 
 const { TEST_SEED = '1', TEST_SEED_OFFSET = '', TEST_TIMEOUT_FACTOR = '4', TEST_LANES, TEST_TIMES } = process.env
 
@@ -26,10 +26,7 @@ Object.assign(process.env, { NODE_ENV: 'test' })
 fc.configureGlobal({ seed: Number(TEST_SEED) })
 
 function keepOnly(lanes: readonly string[], suite: Mocha.Suite): void {
-  suite.tests = suite.tests.filter(test => {
-    const path = pathInTests(test.file ?? '')
-    return !MIXED_LANES.includes(laneOf(path)) || lanes.includes(laneOfTest(path, test.fullTitle())!)
-  })
+  suite.tests = suite.tests.filter(test => lanes.includes(laneOfTest(pathInTests(test.file ?? ''), test.fullTitle())!))
   for (const inner of suite.suites) keepOnly(lanes, inner)
 }
 
