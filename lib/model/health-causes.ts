@@ -132,12 +132,8 @@ export interface Health extends StopSafety {
   readonly reasons: readonly string[]
   /** The same for programs: one cause for each reason, in the same order. */
   readonly causes: readonly HealthCause[]
-  /**
-   * A boolean: whether this member can stop now without costing the quorum. It is about one member at a time.
-   * A peer always reports it. A `Health` of your own may leave it out, and `/stopz` then answers 503.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: programs of 0.2 leave it out, and programs of 0.3 read it as a boolean
-  readonly safeToStop?: any
+  /** Whether this member can stop now without costing the quorum. It is about one member at a time. */
+  readonly safeToStop: boolean
 }
 
 /** A cause that keeps the peer from serving. */

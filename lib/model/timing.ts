@@ -41,7 +41,7 @@ export const DNS_TRY_MS = below(2000, CONNECT_MS)
 export const REDIAL_MS_MAX = 1000
 /** A running process links again within this time, even if its blocked application makes it miss one dial. */
 export const RELINK_MS = 2 * REDIAL_MS_MAX
-/** Without a logged list, the smaller id lets the other side dial first, because release 0.2 refuses its dial. */
+/** Without a logged list, the smaller id waits for the other side's next dial, so that two dials seldom cross. */
 export const REVERSE_DIAL_MS = above(1500, REDIAL_MS_MAX)
 /** A silent link gets a second connection after this time, and is replaced after twice that. A failover is faster. */
 export const SECOND_DIAL_MS = above(750, 2 * USUAL_ELECTION_MS)

@@ -8,7 +8,7 @@ import { hasCode } from '../model/errors.ts'
 const BLOCK_BYTES = 128 * 1024
 const LENGTH_BYTES = 4
 
-/** No block has this length. Release 0.4 waits for the end of such a block, and so ignores all that follows. */
+/** No block has this length. It begins the appendix. */
 const APPENDIX_LENGTH = 0xffff_ffff
 
 /** Among the chunks of a download, this very object separates the backup from its appendix. */

@@ -38,7 +38,7 @@ export interface LayeredBackup extends StoredBackup {
   readonly uploads: readonly Layer[]
   /** The number of objects that hold them. */
   readonly parts: number
-  /** Release 0.4 cannot read it. */
+  /** It has layers beside its base. */
   readonly hasChanges: boolean
 }
 

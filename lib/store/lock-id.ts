@@ -1,7 +1,7 @@
 /**
  * The id of a process whose end a file lock proves: `PID-RANDOM`.
  * A zero before the pid says that the application's thread has the lock, so a free lock also proves that its leases
- * have ended. In release 0.4 the peer's thread has it. That release reads both forms.
+ * have ended. In a record of release 0.4, an id has no such zero.
  */
 import { randomBytes } from 'node:crypto'
 

@@ -23,7 +23,7 @@ const LINE_FEED = 0x0a
 
 /** The lines have no line feeds. */
 export function* exportLines({ zxid, znodes, ttls }: TreeCopy): Generator<string> {
-  // Release 0.12 refuses an unknown field in the line of a znode, but not in the header.
+  // A reader refuses an unknown field in the line of a znode, but not in the header.
   const mapTtls = ttls?.size ? Object.fromEntries([...ttls].sort(([a], [b]) => (a < b ? -1 : 1))) : undefined
   yield JSON.stringify({ format: FORMAT, version: VERSION, zxid: formatZxid(zxid), mapTtls })
   for (const [path, znode] of znodes) yield JSON.stringify(fieldsOf(path, znode))

@@ -32,7 +32,7 @@ export async function readList(session: Session, scope: CallScope): Promise<Dyna
   return listIn(await Promise.all(reads))
 }
 
-/** Undefined from Apache ZooKeeper, and from a member of release 0.5 or earlier. */
+/** Undefined from Apache ZooKeeper. */
 export function readSecrets(session: Session, signal: AbortSignal): Promise<SecretsReport | undefined> {
   const request = { kind: 'getData', path: SECRETS_PATH, watch: false } as const
   return session.request(request, undefined, session.scope(signal, TIMER_MS_MAX), ({ response }) => {

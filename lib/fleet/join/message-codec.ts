@@ -133,7 +133,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     expect: optional(count),
     knows: listOf(address, 0, SEEDS_MAX + 1),
     acceptor,
-    waits: optional(record({ code: text(100), message: text(1000), next: text(1000) })),
+    waits: record({ code: text(100), message: text(1000), next: text(1000) }),
     contact: optional(address),
   },
   member: {

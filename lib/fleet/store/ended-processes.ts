@@ -1,6 +1,6 @@
 /**
  * The leader asks the platform about each process that it does not hear, and acts on a proof of its end (S16).
- * - It closes the sessions that name that process. Those of release 0.4 and of other processes name none.
+ * - It closes the sessions that name that process. The session of a client that is no member names none.
  * - Autopilot removes its member, if that was in memory.
  * - Only a proof that needs no wait counts, and none while the members may have different stores.
  */

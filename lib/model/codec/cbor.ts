@@ -1,7 +1,7 @@
 /**
  * Encodes an application's values as CBOR. Only this file calls cbor-x. Peer messages and the log do not use it.
  *
- * - cbor-x decodes only what the scan has accepted. Encoded values pass its strict form, so release 0.7 reads them.
+ * - cbor-x decodes only what the scan has accepted. Encoded values pass its strict form.
  * - Every error is CODEC_ERROR.
  * - cbor-x keeps state between calls. So calls are synchronous, and a failure replaces the encoder and decoder.
  * client/ may not import this file. It is injected by `makeCodec('cbor', encodeCborValue, decodeCborValue)`.

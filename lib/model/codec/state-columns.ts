@@ -38,7 +38,7 @@ const SESSION_BYTES = 8
 const NULL_DATA = -1
 const NO_ZNODE = -2
 
-/** Begins the path of a row that names the author of a session. No query matches it, so release 0.4 skips the row. */
+/** Begins the path of a row that names the author of a session. No query matches it. */
 const AUTHOR = '@'
 
 /** An ACL and an owner. They apply from the state with index `from` on. */

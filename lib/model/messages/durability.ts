@@ -33,7 +33,7 @@ export interface StoreReport {
   readonly stored: Zxid
   /** Of the znode of the member list. A recovery changes it, so a write that checks it cannot cross one. */
   readonly listVersion: number
-  /** An answer has waited long for the store. A client of release 0.12 waits for a read only if it is present. */
+  /** An answer has waited long for the store. */
   readonly isLate?: boolean | undefined
   /** The peer's first warning about its store. */
   readonly warning?: string | undefined

@@ -35,7 +35,7 @@ export interface Crash {
   readonly at: number
   readonly address: string
   readonly service?: string | undefined
-  /** Absent for a member of release 0.12. */
+  /** Absent if the member has not named its machine. */
   readonly host?: string | undefined
 }
 

@@ -182,7 +182,7 @@ export class FileProcesses implements ProcessRegistry {
     return sign === undefined || sign === 'silent' ? this.#tryLock(id) : 'running'
   }
 
-  /** False for a process that names no place, as one of release 0.12. */
+  /** False for a process that has named no place. */
   async #differs(id: string, part: keyof ProcessPlace): Promise<boolean> {
     if (this.#placeOf === undefined || !isLockId(id)) return false
     const mark = await readFile(join(this.#root, id, INODE), 'utf8').catch(unlessMissing)

@@ -1,7 +1,7 @@
 /**
  * Names a process by its pod and the run of its container. container-runs.ts judges the kubelet's status.
  * An id is `POD/UID/CONTAINERS/SECOND/HEX`. HEX has 8 random digits. With one container, 8 more follow for each of the
- * termination log's name, `began` and `seen`. Release 0.4 takes all of HEX as random.
+ * termination log's name, `began` and `seen`.
  */
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'

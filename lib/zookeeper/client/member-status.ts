@@ -33,7 +33,7 @@ export interface MemberStatus {
   readonly stay?: string
   /** The member's option `service`. */
   readonly service?: string
-  /** The codes of `health()` that are about the member's store. Absent if there is none, and before release 0.6. */
+  /** The codes of `health()` that are about the member's store. Absent if there is none. */
   readonly storeProblems?: readonly string[]
   /** The members that it has seen end without a stop. Absent if there is none. */
   readonly crashes?: readonly Crash[]

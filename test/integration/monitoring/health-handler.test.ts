@@ -105,8 +105,8 @@ describe('healthHandler', function () {
     expect((await Promise.all(answers)).flat()).to.deep.equal([200, 200, 503, 200, 503, 200])
   })
 
-  it('takes a health without safeToStop, as programs of 0.2 report it, and never calls that safe', async () => {
-    const source = { health: () => ({ ok: true, reasons: [], causes: [] }) }
+  it('takes a health without safeToStop, as a program without types can report it, and never calls that safe', async () => {
+    const source = { health: () => ({ ok: true, reasons: [], causes: [] }) as never }
     const { ask, statuses } = await listening(healthHandler(source, { ready: () => false }))
     expect(await statuses(healthPaths)).to.deep.equal([200, 503, 200, 503])
     expect(await (await ask('/stopz')).json()).to.deep.equal({ ok: false, reasons: [], causes: [] })

@@ -27,9 +27,6 @@ export async function checkOutWithPackage(commit: string, folder: string): Promi
   await run(folder, ['tar', '-xf', 'former.tar'])
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
   makeSteps(folder)
-  // Its tests get today's fast-check, which has no default export.
-  const setup = 'test/support/lanes/setup.ts'
-  write(folder, { [setup]: readFileSync(join(folder, setup), 'utf8').replace('import fc ', 'import * as fc ') })
   redirectEntryPoints(folder)
   disableProduct(folder)
   await run(folder, ['tar', '-xzf', await pack(folder), '--strip-components=1', 'package/dist', 'package/package.json'])

@@ -1,4 +1,4 @@
-/** The locks of processes at `file://`, whose file `inode` has two more words than in 0.12. */
+/** The locks of processes at `file://`, which both releases read. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -28,8 +28,8 @@ describe('a fleet with a store and members of the former release @long', functio
 
   it('A20: keeps all writes and gives no id twice, whichever release leads, crashes and restores', async () => {
     await using writers = newFleet()
-    // The first of each fleet restores it, and leads. 0.12 cannot restore a journal: see store-rollout.test.ts.
-    for (const releases of [[old, root, root], [old, old, root], [root, old, root], [root], [root]]) {
+    // The first of each fleet restores it, and leads.
+    for (const releases of [[old, root, root], [root, old, root], [root], [old, old, root], [root]]) {
       await writers.start(releases)
       await writers.kill()
     }

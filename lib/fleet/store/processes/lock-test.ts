@@ -2,7 +2,7 @@
  * Tests the proof of an end before it is trusted. Some mounts show each container only its own file locks.
  * - A test fails if a process answers a question that was sent after its lock looked free.
  * - A joining peer tests both ways with one member, before its admission. Linked members then test each other once,
- *   which covers members that began together, and earlier releases.
+ *   which covers members that began together.
  * - Before a restore, a peer tests the voters that answer.
  * - The record names both processes of a failed test. While it has one of them, no free lock is a proof.
  */

@@ -16,7 +16,7 @@ export function recordedOptions({ host }: StoreContext, base: FleetRecord | unde
   const { replica, status } = host.core
   const inherited = ledMs < OPTIONS_KEPT_MS ? base : undefined
   const hasDisks = status.appliedList.members.some(({ volatile }) => !volatile)
-  // A member of release 0.5 does not state its limit, but its sessions show it.
+  // A session keeps its timeout after the member with the higher limit has left or lowered it.
   let sessionMs = safe.sessionTimeoutMaxMs
   for (const { timeoutMs } of replica.sessions.all()) sessionMs = Math.max(sessionMs, timeoutMs)
   return {

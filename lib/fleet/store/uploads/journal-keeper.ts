@@ -3,7 +3,7 @@
  * Whenever it cannot take a group, an upload does. It serves one epoch, as its uploader does.
  * - A frame counts only if, after its write, the index names this journal and a backup of this ensemble.
  * - It leaves the room of a small or nearly full store to the backups.
- * - Release 0.12 refuses an index that names a journal. So there is none beside such a member.
+ * - A release refuses an index that names a journal which it cannot read. So there is none beside such a member.
  */
 import { entriesIn } from '../../../host/links/known-members.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
@@ -83,7 +83,7 @@ export class JournalKeeper {
       })
   }
 
-  /** Call it on the last voter, after its last upload. Release 0.12 can then open the store. */
+  /** Call it on the last voter, after its last upload. The store then opens without the journal. */
   async drop(signal: AbortSignal): Promise<void> {
     const { journal } = this.#context.store.backups
     this.close()
