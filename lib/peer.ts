@@ -10,6 +10,7 @@ import type { ThreadOfStart } from './host/running-peer.ts'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.ts'
 import type { HealthCause } from './model/health-causes.ts'
 import { callerOf, rethrowWithCallers } from './platform/caller.ts'
+import { consoleLogger } from './platform/logger.ts'
 // Loaded with the package, before a test can replace the timers.
 import './platform/timers.ts'
 import type { StartOptions } from './start/start-options.ts'
@@ -130,12 +131,16 @@ export const Peer = Object.assign(PeerClass, {
   },
 }) as unknown as typeof OpenedPeer & PeerOpening
 
-/** Adds what `Peer.open` needs under PM2 and node:cluster. `start` has its own rules for those. */
+/** Adds the default logger, and what `Peer.open` needs under PM2 and node:cluster. `start` has its own rules. */
 async function openForApplication(
-  options: PeerOptions,
+  given: PeerOptions,
   opener: string,
   waiting: (cause: HealthCause | undefined) => void,
 ): Promise<OpenedPeer> {
+  // A value that is no object of options stays as it is, for its refusal.
+  const lacksLogger =
+    given?.logger === undefined && typeof given === 'object' && given !== null && !Array.isArray(given)
+  const options = lacksLogger ? { ...given, logger: consoleLogger({ level: 'error' }) } : given
   const { restart_time } = process.env
   if (Number(restart_time) > 0 && options?.dataDir) {
     const { awaitDirectory } = await import('./start/pm2.ts')

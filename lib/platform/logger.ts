@@ -1,5 +1,5 @@
 /**
- * The logger interface. The library itself never writes to the console (R1).
+ * The logger interface. Only the default loggers of `start` and `Peer.open` write to the console (R1).
  *
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
@@ -31,7 +31,7 @@ export type LogLevel = (typeof logLevels)[number]
 /** The key of a peer's guarded logger. It is registered, so another copy of this package finds it too. */
 export const LOGGER = Symbol.for('vivarium.logger')
 
-/** Writes nothing; the default. */
+/** Writes nothing. */
 export const silentLogger: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} })
 
 /**

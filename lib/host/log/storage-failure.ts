@@ -20,8 +20,8 @@ interface LostHistoryDependencies {
 }
 
 /**
- * Reports unreadable log entries older than the checkpoint. The tree is complete, but the disk may be failing, so the
- * operator is warned. The core learns that its log begins later. A learner that needs those entries gets a snapshot.
+ * Reports unreadable log entries older than the checkpoint. The tree is complete, but the disk may be failing, so it is
+ * an error. The core learns that its log begins later. A learner that needs those entries gets a snapshot.
  */
 export function watchHistory(
   { lostHistory }: Pick<Recovered, 'lostHistory'>,
@@ -29,7 +29,7 @@ export function watchHistory(
 ): void {
   const report = ({ base, reason }: LostHistory): void => {
     dependencies.recentEvents?.historyLost(reason)
-    dependencies.logger.warn(
+    dependencies.logger.error(
       'history before the checkpoint is damaged and was dropped; the tree is complete, but the disk may be failing',
       { reason, upTo: formatZxid(base), ...causeFields('disk-damaged') },
     )

@@ -121,7 +121,7 @@ export interface PeerOptions
   readonly epochFromClock?: boolean | undefined
   /** Whether the peer records counters and timings for `peer.metrics()`. Gauges work without it. @default true */
   readonly metrics?: boolean | undefined
-  /** Receives the log messages. @default silent */
+  /** Receives the log messages. @default errors go to the console */
   readonly logger?: Logger | undefined
   /**
    * Free bytes below which writes are refused with STORAGE_LOW; 0 for never.

@@ -48,7 +48,7 @@ describe('old history that has rotted', function () {
   }
   const peerOf = (id: number): Peer => open.get(id)!.peer
   const serving = () => Promise.all([...open.values()].map(({ peer }) => peer.serving({ timeout: 10_000 })))
-  const warned = () => ids.filter(id => open.get(id)?.heard.has('warn', WARNING))
+  const warned = () => ids.filter(id => open.get(id)?.heard.has('error', WARNING))
   async function closeAll(): Promise<void> {
     await Promise.all([...open.values()].map(({ peer }) => peer.close()))
     open.clear()

@@ -5,6 +5,7 @@ import { openEnsemble } from '../../../lib/testing/index.ts'
 import { rejectionOf } from '../../support/refusal.ts'
 import { steadyClock } from '../../support/steady-clock.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
+import { until } from '../../support/until.ts'
 
 describe('a single peer', () => {
   it('is a program of three lines', async () => {
@@ -111,6 +112,23 @@ describe('a single peer', () => {
       expect(peer.health().ok).to.equal(false)
       expect(hasCode(await rejectionOf(peer.client()), 'CLOSED')).to.equal(true)
       expect(hasCode(await rejectionOf(peer.serving()), 'CLOSED')).to.equal(true)
+    }
+  })
+
+  it('R1: prints only errors without a logger, and a peer of openEnsemble prints nothing', async () => {
+    const [methods, lines] = [{ ...console }, [] as string[]]
+    const print = (line: string) => void lines.push(line)
+    Object.assign(console, { debug: print, info: print, warn: print, error: print })
+    try {
+      await using ensemble = await openEnsemble(3)
+      for (const id of [2, 3]) ensemble.kill(id)
+      await ensemble.advance(30_000)
+      expect(lines).to.deep.equal([])
+      await using peer = await Peer.open({ id: 1, dataDir: testFolder(), diskFreeBytesMin: 2 ** 40 })
+      await until('it prints', () => lines.length > 0, 5000)
+      for (const line of lines) expect(line).to.match(new RegExp(`^vivarium error: .*peer=${peer.id}.*disk-full`))
+    } finally {
+      Object.assign(console, methods)
     }
   })
 
