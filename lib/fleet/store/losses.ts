@@ -23,10 +23,12 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   const merged = all.splice(0, Math.max(1, all.length - LOSSES_MAX + 1))
   const kept = merged.map(each => each.kept).reduce(earlier)
   const { hasWaited: _, ...last } = merged.at(-1)!
+  const damaged = merged.findLast(each => each.lacksStored)
   const oldest = {
     ...last,
     kept,
-    ...(merged.some(each => each.lacksStored) && { lacksStored: true }),
+    // An allocator counts its days of refusal from this time, so later crashes must not move it.
+    ...(damaged && { lacksStored: true, at: damaged.at }),
     ...(merged.every(each => each.hasWaited) && { hasWaited: true }),
   }
   return [oldest, ...all]

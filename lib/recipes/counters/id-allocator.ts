@@ -67,8 +67,8 @@ export class IdAllocator {
    * A new id. The ids of one allocator increase; those of several processes interleave by blocks. Gaps come from
    * processes that exit with unused ids, and from reservations whose answer never arrived.
    * With a store, each new block waits until the store has it, also with `durable: false`.
-   * After a restore from a damaged backup, it rejects with INVALID_DATA until the counter is set.
-   * If a recovery may have lost the counter or its last writes, it logs a warning.
+   * After a restore from a damaged backup, it rejects with INVALID_DATA until the counter is set. For seven days that
+   * holds for a missing counter too. After that, and after a recovery without a store, it logs a warning.
    * Rejects as `Counter.add` does.
    *
    * @example const id = await ids.next({ timeout: 5_000 })

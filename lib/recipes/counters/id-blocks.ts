@@ -5,15 +5,17 @@
 import { withoutStoreWait } from '../../client/calls/recipe-calls.ts'
 import { op } from '../../client/calls/transaction.ts'
 import { chrootOf, internalsOf } from '../../client/session/client-internals.ts'
+import { except } from '../../client/session/reply-error.ts'
 import { Chroot } from '../../client/values/chroot.ts'
 import { badArguments } from '../../client/values/client-options.ts'
 import type { Stat } from '../../client/values/stat.ts'
-import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { ZooKeeperError } from '../../model/errors.ts'
 import { MEMBERS_PATH } from '../../model/members/member-list.ts'
 import { LOSSES_MAX, type LossyRestore, lossesBetween } from '../../model/messages/durability.ts'
 import { TIMER_MS_MAX } from '../../model/timing.ts'
 import type { Acl } from '../../model/tree/acl.ts'
 import { ZERO, zxidFromBigint } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
 import { NEVER_ABORTS } from '../../platform/waits.ts'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.ts'
 import { PerPath } from '../lease/per-path.ts'
@@ -24,6 +26,8 @@ import { Counter } from './counter.ts'
 import { count } from './counter-writer.ts'
 
 const RESERVE = 1_000_000
+/** A counter that a restore has lost looks like a new one. For this long after a damaged restore, none is created. */
+const NO_CREATE_MS = 7 * 86_400_000
 
 /** The allocators of one client write in turn. At once, each write would make all others conflict. */
 const turns = new PerPath<ConcurrencyLimit>()
@@ -70,43 +74,40 @@ export class IdBlocks {
 
   async #add(size: number, signal: AbortSignal | undefined): Promise<{ last: number; stat: Stat }> {
     const internals = internalsOf(this.#zk)
-    const [{ losses, store }, { value = 0, stat }] = await Promise.all([
+    const counter = withoutStoreWait(this.#zk).withCodec(count)
+    const [{ losses, store }, found] = await Promise.all([
       internals.durability.report(ZERO, signal),
-      this.#readOrCreate(signal),
+      except('NO_NODE', counter.get(this.#path, { signal })),
     ])
-    if (lossesSince(stat, losses).some(each => each.lacksStored)) {
+    const onServer = new Chroot(chrootOf(this.#zk)).toServer(this.#path)
+    const wall = (internals.clock as Clock).wall()
+    const relevant = found ? lossesSince(found.stat, losses) : losses.filter(({ at }) => at && wall < at + NO_CREATE_MS)
+    if (relevant.some(each => each.lacksStored)) {
       const why = 'the fleet was restored from a damaged or outdated backup, so ids may repeat'
-      const remedy = 'Set this counter to the highest id that may be in use, as with vivarium set'
-      throw new ZooKeeperError('INVALID_DATA', `IdAllocator ${this.#path}: ${why}. ${remedy}`, { path: this.#path })
+      const remedy = 'Set this counter to the highest id that may be in use, or to 0 if it is new'
+      const message = `IdAllocator ${this.#path}: ${why}. ${remedy}: vivarium set ${onServer} NUMBER --upsert --parents`
+      throw new ZooKeeperError('INVALID_DATA', message, { path: this.#path })
     }
+    // A write in flight can outlast a recovery. It would then hide that loss from all allocators.
+    const noRecovery = op.check(MEMBERS_PATH, { version: store?.listVersion })
+    const whole = withoutStoreWait(internals.withoutChroot() as AnyClient).withCodec(count)
+    const create = async () => {
+      const acl = await aclFor(this.#zk, this.#path, undefined, this.#acl)
+      const once = async () => {
+        await except('NODE_EXISTS', whole.multi([noRecovery, op.create(onServer, 0, { acl })]))
+        return counter.get(this.#path)
+      }
+      return inContainers(counter, this.#path, NEVER_ABORTS, once, acl)
+    }
+    const { value = 0, stat } = found ?? (await create())
     const last = value + reservesIn(lossesSince(stat, losses)) * RESERVE + size
     if (!Number.isSafeInteger(last))
       throw badArguments(`IdAllocator ${this.#path}: the ids would exceed the safe integer range`, this.#path)
     // A new counter may replace one that the restore has lost.
     const damaged = stat.version === 0 ? losses.filter(each => each.lacksStored) : []
     this.#warn(damaged, 'the fleet was restored from a damaged or outdated backup')
-    // A write in flight can outlast a recovery. It would then hide that loss from all allocators.
-    const steps = [
-      op.check(MEMBERS_PATH, { version: store?.listVersion }),
-      op.set(new Chroot(chrootOf(this.#zk)).toServer(this.#path), last, { version: stat.version }),
-    ] as const
-    const whole = withoutStoreWait(internals.withoutChroot() as AnyClient).withCodec(count)
-    return { last, stat: (await whole.multi(steps))[1] }
-  }
-
-  async #readOrCreate(signal: AbortSignal | undefined) {
-    const [counter, path] = [withoutStoreWait(this.#zk).withCodec(count), this.#path]
-    try {
-      return await counter.get(path, { signal })
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error
-    }
-    const acl = await aclFor(this.#zk, path, undefined, this.#acl)
-    const create = async () => {
-      await counter.create(path, 0, { ifMissing: true, acl })
-      return counter.get(path)
-    }
-    return inContainers(counter, path, NEVER_ABORTS, create, acl)
+    const [, written] = await whole.multi([noRecovery, op.set(onServer, last, { version: stat.version })])
+    return { last, stat: written }
   }
 
   #warn(losses: readonly LossyRestore[], why: string): void {

@@ -60,6 +60,13 @@ describe('the losses in a record', () => {
     expect([record.losses!.length, isLost(record, 11, 6)]).to.deep.equal([LOSSES_MAX, true])
   })
 
+  it('keep the time of a damaged restore when later ones merge with it', () => {
+    const first = restore(restore())
+    const damaged = { ...first, losses: first.losses!.map(each => ({ ...each, at: 5, lacksStored: true })) }
+    const record = Array.from({ length: 40 }).reduce<RecordContent>(old => restore(old), damaged)
+    expect(record.losses!.filter(each => each.lacksStored).map(({ at }) => at)).to.deep.equal([5])
+  })
+
   it('cover all earlier zxids after a restore by release 0.4', () => {
     expect(isLost({ ...restore(restore()), losses: undefined }, 11, 5)).to.equal(true)
   })

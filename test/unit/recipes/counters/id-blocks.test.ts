@@ -3,6 +3,7 @@ import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
 import { type Client, ZooKeeperError } from '../../../../lib/index.ts'
 import type { LossyRestore } from '../../../../lib/model/messages/durability.ts'
 import { MAX_EPOCH, ZERO, zxid, zxidFromBigint } from '../../../../lib/model/zxid.ts'
+import type { Clock } from '../../../../lib/platform/clock.ts'
 import { count } from '../../../../lib/recipes/counters/counter-writer.ts'
 import { IdAllocator } from '../../../../lib/recipes/index.ts'
 import { openEnsemble } from '../../../../lib/testing/open-ensemble.ts'
@@ -22,6 +23,8 @@ function withStore(zk: Client, losses: LossyRestore[], stored = async (): Promis
   })
   return calls
 }
+
+const wallOf = (zk: Client) => (internalsOf(zk).clock as Clock).wall()
 
 async function chrooted(ensemble: Awaited<ReturnType<typeof openEnsemble>>): Promise<Client> {
   const zk = await ensemble.client()
@@ -74,12 +77,30 @@ describe('the blocks of ids', () => {
     expect(await ids.next()).to.equal(901)
   })
 
-  it('A21: warn of a new counter that may replace one which a damaged backup has lost', async () => {
+  it('A21: create no counter for seven days after a damaged restore, and then warn', async () => {
     await using ensemble = await openEnsemble(1)
     const zk = await chrooted(ensemble)
-    const { warnings } = withStore(zk, [{ kept: ZERO, epoch: 1, at: 1, lacksStored: true }])
+    const at = wallOf(zk) - 7 * 86_400_000 + 5000
+    const { warnings } = withStore(zk, [{ kept: ZERO, epoch: 1, at, lacksStored: true }])
+    const { message } = await refused(new IdAllocator(zk, '/ids').next(), 'INVALID_DATA')
+    expect(message).to.include('vivarium set /app/ids NUMBER --upsert --parents')
+    expect(await zk.exists('/ids')).to.equal(undefined)
+    await zk.withCodec(count).create('/new', 0)
+    expect(await new IdAllocator(zk, '/new').next()).to.equal(1)
+    warnings.length = 0
+    await ensemble.advance(5000)
     await new IdAllocator(zk, '/ids').next()
     expect(warnings.join()).to.include('a damaged or outdated backup')
+  })
+
+  it('A21: create no counter by a report from before a recovery', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await chrooted(ensemble)
+    withStore(zk, [{ kept: ZERO, epoch: 1, at: wallOf(zk), lacksStored: true }])
+    const { durability } = internalsOf(zk)
+    const outdated = [{ keptIn: 'store', epoch: 0, losses: [], store: { stored: ZERO, listVersion: 99 } } as const]
+    durability.report = async () => outdated.pop() ?? durability.ofEpoch(undefined)
+    await refused(new IdAllocator(zk, '/ids').next(), 'INVALID_DATA')
   })
 
   it('A21: warn once for each loss', async () => {

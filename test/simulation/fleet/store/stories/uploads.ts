@@ -123,8 +123,8 @@ export const uploads: Story[] = [
       await fleet.takeWrites('A11', fleet.add(1, { recover: refused!.token }), 5000)
       fleet.hasWarned('A11', /is missing\. The writes after .* are lost/)
       fleet.check('A11', !fleet.leader.machine.host!.core.replica.tree.has('/large') && 'the intact base is lost')
-      await new IdAllocator(fleet.leader.zk!, '/ids').next()
-      fleet.hasWarned('A21', /the same ids again: the fleet was restored from a damaged/)
+      const taken = await new IdAllocator(fleet.leader.zk!, '/ids').next().catch(({ code }) => code)
+      fleet.check('A21', taken !== 'INVALID_DATA' && `a counter that may be lost gives ${taken}`)
     },
   },
 ]
