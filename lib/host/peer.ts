@@ -13,7 +13,7 @@ import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure
 import type { Channel } from '../client/channel/channel.ts'
 import { type Client, openClient } from '../client/client.ts'
 import { BusMeter } from '../client/session/bus-meter.ts'
-import { internalsOf, type LeaseLoss } from '../client/session/client-internals.ts'
+import { internalsOf, type LeaseLoss, withPartsClosed } from '../client/session/client-internals.ts'
 import { inSubscriberContext, rxjs } from '../client/streams/rxjs.ts'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.ts'
 import { ZooKeeperError } from '../model/errors.ts'
@@ -74,6 +74,8 @@ export class OpenedPeer extends PeerClass {
   #status: Subject<StatusReport> | undefined
   readonly #onEnded: ((status: StatusReport) => void)[] = []
   readonly #metrics: MetricsReader
+  /** The open clients of `client()`. */
+  readonly #clients = new Set<object>()
 
   /** @internal Use `Peer.open`. */
   constructor(peer: RunningPeer, options: Options) {
@@ -154,6 +156,8 @@ export class OpenedPeer extends PeerClass {
     internalsOf(zk).service ??= this.#options.service
     internalsOf(zk).leaseLost = this.#metrics.leaseLost
     internalsOf(zk).buses = this.#metrics.buses
+    this.#clients.add(zk)
+    internalsOf(zk).onClosed(() => this.#clients.delete(zk))
     return zk
   }
 
@@ -346,7 +350,7 @@ export class OpenedPeer extends PeerClass {
     this.#requireRunning()
     const disabled = 'leave() needs one of the options autopilot, join and reconfigEnabled'
     if (!protocol.reconfigEnabled) throw new ZooKeeperError('RECONFIG_DISABLED', disabled)
-    const leaving = this.#peer.leaveGracefully(timeout).finally(() => this.#peer.close())
+    const leaving = this.#withClients(() => this.#peer.leaveGracefully(timeout).finally(() => this.#peer.close()))
     await (signal === undefined ? leaving : awaitUntilLimit(clock, 'leaving', { signal }, leaving))
   }
 
@@ -375,12 +379,19 @@ export class OpenedPeer extends PeerClass {
     const { clock } = this.#options
     const limits = limitsIn('peer.close', options)
     const over = clock.waiting?.()
-    const closing = over === undefined ? this.#peer.close() : this.#peer.close().finally(over)
+    const closed = this.#withClients(() => this.#peer.close())
+    const closing = over === undefined ? closed : closed.finally(over)
     return limits ? awaitClosing(clock, `closing peer ${this.id}`, closing, limits) : closing
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
+  }
+
+  /** A stop closes the clients, and so waits for their parts. */
+  #withClients(stop: () => Promise<void>): Promise<void> {
+    const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts!])
+    return withPartsClosed(stop(), parts)
   }
 
   #channel(...given: Parameters<RunningPeer['channel']>): Channel {

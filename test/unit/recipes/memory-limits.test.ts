@@ -95,6 +95,37 @@ describe('K17: RateLimiter with durable: false', function () {
     expect(await resultOf(limiters[0]!.take('1'))).to.equal('CLOSED')
   })
 
+  for (const closed of ['client', 'peer'] as const)
+    it(`has moved its keys when close() of its ${closed} resolves`, async () => {
+      await open(3)
+      const id = ensemble.leader() === 1 ? 2 : 1
+      const peer = ensemble.peers.get(id)!
+      const zk = await peer.client()
+      await clients[id - 1]!.close()
+      const keys = upTo(300).map(String)
+      await hit(limiterOf(zk), keys)
+      // Each message has one key, so the handover outlasts the end of the session.
+      const restore = replaceMethod(KeyCounts.prototype, 'moveOut', moveOut => {
+        return function (this: KeyCounts, slot: number, moved: MovedKey[], _: number, now: number, only?: string) {
+          return moveOut.call(this, slot, moved, 1, now, only) && Number.POSITIVE_INFINITY
+        }
+      })
+      await (closed === 'client' ? zk : peer).close().finally(restore)
+      ensemble.kill(id)
+      expect(await hit(limiters[2], keys)).to.deep.equal(all(2, keys))
+    })
+
+  it('lets close() wait only a second for a silent instance', async () => {
+    await open(3)
+    await clients[2]!.close()
+    await hit(limiters[0])
+    const silent = ensemble.leader() === 2 ? 1 : 2
+    ensemble.pause(silent)
+    const began = ensemble.clock.now()
+    await clients[2 - silent]!.close()
+    expect(ensemble.clock.now() - began).to.be.within(900, 1100)
+  })
+
   it('decides at once and exactly during a long handover', async () => {
     await open(3)
     const keys = upTo(3000).map(String)
