@@ -1,8 +1,11 @@
-/** The backend of a script that has the variables of a running service. It is a client of that service's peer. */
+/** Clients of a running service's peer: a script that has the service's variables, and the next process of a reload. */
+import type { SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
+import { internalsOf } from '../client/session/client-internals.ts'
 import { ZooKeeperError } from '../model/errors.ts'
 import { warningCause, withCause } from '../model/health-causes.ts'
 import { systemClock } from '../platform/clock.ts'
-import { pause } from '../platform/waits.ts'
+import { onAbort, pause } from '../platform/waits.ts'
+import { openConnection } from '../zookeeper/client/open-connection.ts'
 import type { Backend, BackendDependencies } from './backend.ts'
 import { isListening } from './local-sockets.ts'
 import { openRemote } from './remote-ensemble.ts'
@@ -33,4 +36,31 @@ async function endWithService(path: string, backend: Backend, { signal, ended }:
   ended(
     new ZooKeeperError('CONNECTION_LOSS', 'the program whose peer this process used has ended. Start this one again'),
   )
+}
+
+const ignore = (): void => undefined
+
+/**
+ * In a reload by PM2, the former process has the data until this one listens. Gives `receiver` one stale snapshot of a
+ * subtree from there, unless the signal aborts first. The session ends with the answer, before that process does.
+ */
+export async function readFromFormer(
+  socket: string,
+  path: string,
+  receiver: SubtreeFeedReceiver,
+  signal: AbortSignal,
+): Promise<void> {
+  const zk = await openConnection(`unix:${socket}`, { wait: false, onExpiry: 'renew' })
+  if (signal.aborted) return zk.close()
+  const snapshot: SubtreeFeedReceiver['snapshot'] = (...given) => {
+    end()
+    receiver.stale(true)
+    receiver.snapshot(...given)
+  }
+  const stop = internalsOf(zk).follow(path, {}, { snapshot, transactions: ignore, stale: ignore, ended: ignore })
+  const end = (): void => {
+    stop()
+    void zk.close()
+  }
+  onAbort(signal, end)
 }

@@ -20,26 +20,34 @@ function aclStep(path: string): string {
 }
 
 export class StartedFirstLoad implements FirstLoad {
-  readonly isTakingOver: boolean
   readonly #internals: ClientInternals
   readonly #deadline: number
   readonly #stopping: AbortSignal
   readonly #willExit: () => boolean
+  readonly #isTakingOver: boolean
   readonly #missing = new Set<{ readonly path: string; readonly mirror: LoadingMirror | undefined }>()
 
-  /** @param leftMs until the shared deadline. Undefined in a takeover. */
-  constructor(internals: ClientInternals, leftMs: number | undefined, stopping: AbortSignal, willExit: () => boolean) {
+  /** @param leftMs until the shared deadline */
+  constructor(
+    internals: ClientInternals,
+    leftMs: number,
+    stopping: AbortSignal,
+    willExit: () => boolean,
+    isTakingOver = false,
+  ) {
     this.#internals = internals
     this.#willExit = willExit
-    this.isTakingOver = leftMs === undefined
-    this.#deadline = internals.clock.now() + (leftMs ?? 0)
+    this.#isTakingOver = isTakingOver
+    this.#deadline = internals.clock.now() + leftMs
     this.#stopping = stopping
   }
 
   async wait(mirror: LoadingMirror, { signal, deadline = Number.POSITIVE_INFINITY }: SessionWait): Promise<void> {
     const { path } = mirror
     // A restored replica has data before it serves. With the session the mirror is live, as after a quick join.
-    const joined = (signal: AbortSignal) => Promise.all([mirror.ready, this.#internals.nextSession({ signal })])
+    // In a takeover the session comes only after `listen`, and the data come from the former process.
+    const joined = (signal: AbortSignal) =>
+      Promise.all([mirror.ready, this.#isTakingOver || this.#internals.nextSession({ signal })])
     await this.#until(path, joined, Math.min(deadline, this.#deadline), signal)
     if (mirror.state !== 'loading') return
     const message = `${path} is not loaded. This instance is unready until it has the fleet's values`
@@ -47,8 +55,7 @@ export class StartedFirstLoad implements FirstLoad {
     if (!this.#paths.includes(path)) this.#internals.warn(message, fields)
     const release = this.keepUnready(path, mirror)
     mirror.ready.then(release, release)
-    // In a takeover the data come only after `listen`, or after PM2 has given up waiting for that.
-    if (!this.isTakingOver || !Number.isFinite(deadline)) await this.#until(path, () => mirror.ready, deadline, signal)
+    await this.#until(path, () => mirror.ready, deadline, signal)
     // The caller's next read would throw. The timer lets the stop end the process, which would exit with 13 by itself.
     if (mirror.state === 'loading' && !Number.isFinite(deadline) && this.#willExit())
       await waitFor(this.#internals.clock, { ms: EXIT_WAIT_MS, isAwaited: true }, () => undefined)

@@ -2,11 +2,12 @@
  * A channel to a peer that may still be opening, because a new member has no id until it has found the others.
  *
  * - Until the peer opens, it is like a peer with an empty replica and no leader: attachments and feeds wait.
+ * - In a takeover, mirrors have a stale state from the former process until the first session.
  * - Afterwards it only forwards. If the peer never opens, all that waits ends with CLOSED.
  * - `reset` begins the same again for the next peer.
  */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.ts'
-import { afterStale, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
+import { afterStale, type FollowOptions, type SubtreeFeedReceiver } from '../client/channel/subtree-feed.ts'
 import type { ChannelHistory } from '../client/channel/znode-history.ts'
 import { type CorrectedClock, correctedClock } from '../host/clients/corrected-clock.ts'
 import { ZooKeeperError } from '../model/errors.ts'
@@ -27,6 +28,9 @@ export class OpeningChannel implements Channel {
   isPeerClosing = false
   /** Why the peer has not opened yet. */
   waitsFor = blockingCause('not-running', 'the peer is opening')
+  /** Set during a takeover. See `readFromFormer`. */
+  readFormer: ((path: string, receiver: SubtreeFeedReceiver, signal: AbortSignal) => void) | undefined
+  readonly #afterTakeover = new Set<() => void>()
   readonly #waiting = new Set<() => void>()
   /** The session comes first, so its leases abort before any code of the application sees a stale feed. */
   readonly #onReset = new Set<() => void>()
@@ -86,10 +90,15 @@ export class OpeningChannel implements Channel {
       this.isPeerClosing = true
       receiver.closing?.()
     }
+    const attached: ChannelReceiver['attached'] = session => {
+      this.readFormer = undefined
+      for (const resume of this.#afterTakeover) if (this.#afterTakeover.delete(resume)) resume()
+      receiver.attached(session)
+    }
     let attachment: ChannelAttachment | undefined
     const detach = this.#whenOpen(
       opened => {
-        const made = opened.attach(options, { ...receiver, closing })
+        const made = opened.attach(options, { ...receiver, attached, closing })
         attachment = made
         return () => made.detach()
       },
@@ -105,6 +114,7 @@ export class OpeningChannel implements Channel {
   }
 
   readonly followSubtree: Channel['followSubtree'] = (path, options, receiver) => {
+    if (options.presentOnly && this.readFormer) return this.#followInTakeover(path, options, receiver)
     const follow = (from: typeof options, to: SubtreeFeedReceiver) =>
       this.#whenOpen(
         opened => opened.followSubtree!(path, from, to),
@@ -128,6 +138,22 @@ export class OpeningChannel implements Channel {
 
   /** A client is between attachments only after it had one. */
   readonly onStopped: Channel['onStopped'] = callback => this.#opened?.onStopped?.(callback) ?? (() => undefined)
+
+  /** Until the peer serves, its replica may lack the former process's last writes. So its feed begins only then. */
+  #followInTakeover(path: string, options: FollowOptions, receiver: SubtreeFeedReceiver): () => void {
+    const reading = new AbortController()
+    let stop = (): void => reading.abort()
+    const resume = (): void => {
+      stop()
+      stop = this.followSubtree!(path, options, afterStale(receiver))
+    }
+    this.readFormer!(path, receiver, reading.signal)
+    this.#afterTakeover.add(resume)
+    return () => {
+      this.#afterTakeover.delete(resume)
+      stop()
+    }
+  }
 
   /** Returns a function that cancels the wait, or stops what has begun. */
   #whenOpen(begin: (opened: Channel) => () => void, refuse: () => void): () => void {

@@ -98,6 +98,11 @@ export async function openOwnPeer(
   const backend = new OwnPeer(client, channel, { ...dependencies, ...own })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
   await backend.open(replacesTheOnly)
+  if (backend.isTakingOver)
+    channel.readFormer = (...given) =>
+      void import('./beside-service.ts')
+        .then(({ readFromFormer }) => readFromFormer(running[0]!.path, ...given))
+        .catch(error => guarded.warn('the former process cannot be asked, so mirrors wait for its stop', { error }))
   return backend
 }
 

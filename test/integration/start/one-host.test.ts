@@ -10,9 +10,9 @@ describe('processes on one host', function () {
   const programs: RunningProgram[] = []
   afterEach(() => Promise.all(programs.splice(0).map(program => program.kill())))
 
-  function run(args: readonly string[], env: NodeJS.ProcessEnv, cwd = testFolder()): RunningProgram {
+  function run(args: readonly string[], env: NodeJS.ProcessEnv, cwd = testFolder(), name = 'one-host'): RunningProgram {
     builtFile('lib', 'index.js')
-    const file = join(root, 'test/integration/start/one-host.mjs')
+    const file = join(root, `test/integration/start/${name}.mjs`)
     programs.push(new RunningProgram(process.execPath, [file, ...args], { cwd, env }))
     return programs.at(-1)!
   }
@@ -36,6 +36,15 @@ describe('processes on one host', function () {
       former = next
     }
   })
+
+  for (const [how, args, lines] of [
+    ['loads from the former process', [], ['loaded: true true 7', 'stopping the former process', 'live: version 2']],
+    ['waits for a frozen one', ['frozen'], ['stopping the former process', 'loaded: true true 7', 'live: version 1']],
+  ] as const)
+    it(`C28: a single instance takes no defaults in a reload by PM2, and ${how}`, async () => {
+      const output = await outputOf(run(args, {}, testFolder(), 'pm2-reload'))
+      expect(output.split('\n')).to.deep.equal(lines)
+    })
 
   it('Peer.open does not wait for its own process, nor for another instance of PM2', async () => {
     const cwd = testFolder()
