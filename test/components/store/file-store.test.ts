@@ -1,8 +1,10 @@
-import { existsSync } from 'node:fs'
-import { cp, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
+import { inDefaultFolder } from '../../../lib/store/file/default-store.ts'
+import { placeOf } from '../../../lib/store/file/process-place.ts'
 import { openStore, type Store } from '../../../lib/store/index.ts'
 import { storeChecks } from '../../../lib/testing/compliance/index.ts'
 import { refused, rejectionOf } from '../../support/refusal.ts'
@@ -19,6 +21,12 @@ runChecks(
     endProcess: store => store.close!(),
   }),
 )
+
+function onlyOnLinux(test: Mocha.Context): void {
+  if (process.platform === 'linux') return
+  console.log('      skipped: it reads /proc')
+  test.skip()
+}
 
 describe('the directory of a store', () => {
   const signal = new AbortController().signal
@@ -46,6 +54,44 @@ describe('the directory of a store', () => {
     } finally {
       await object.close()
     }
+  })
+
+  it('A20: opens an object so that each write in place is on the disk when it returns', async function () {
+    onlyOnLinux(this)
+    await store.write('a', data, undefined, signal)
+    const { dev, ino } = statSync(join(folder, 'a.object', readdirSync(join(folder, 'a.object'))[0]!))
+    const object = await store.traits!.inPlace!.open('a')
+    try {
+      const descriptors = readdirSync('/proc/self/fd').filter(fd => {
+        const found = statSync(`/proc/self/fd/${fd}`, { throwIfNoEntry: false })
+        return found?.dev === dev && found.ino === ino
+      })
+      const flags = descriptors.map(fd => /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8'))![1]!)
+      expect(flags.map(octal => Number.parseInt(octal, 8) & constants.O_DSYNC)).to.eql([constants.O_DSYNC])
+    } finally {
+      await object.close()
+    }
+  })
+
+  it('shares the locks of processes between mounts only on a local file system', async function () {
+    onlyOnLinux(this)
+    // As the mounts of a virtual machine, procfs and sysfs are not in the list of local ones. tmpfs is.
+    const [local, one, again, other] = await Promise.all(['/dev/shm', '/proc', '/proc/self', '/sys'].map(placeOf))
+    expect([local!.locks, again!.locks]).to.eql(['local', one!.locks])
+    expect(new Set([local!.locks, one!.locks, other!.locks]).size).to.equal(3)
+  })
+
+  it('takes no write in the default folder once a copy has replaced its project', async () => {
+    const project = join(testFolder(), 'project')
+    const url = pathToFileURL(join(project, '.vivarium', 'store')).href
+    await mkdir(join(project, '.vivarium'), { recursive: true })
+    const own = await inDefaultFolder(await openStore(url), url, {} as never)
+    const version = await own.write('a', data, undefined, signal)
+    await rename(project, `${project}.old`)
+    await cp(`${project}.old`, project, { recursive: true })
+    const error = await rejectionOf(own.write('a', Buffer.from('later'), version, signal))
+    expect(error.message).to.equal(`${project} is another folder than at the start`)
+    expect((await (await openStore(url)).read('a', signal))?.version).to.equal(version)
   })
 
   it('is an error, and not empty, if it is a file', async () => {

@@ -61,6 +61,18 @@ describe('the controls of a queue', () => {
     expect(await Promise.all(left)).to.have.members(['its next run', 'fails', 'is delayed'])
   })
 
+  it('K22: purges no item that was running at the confirmation, and has failed twice since', async () => {
+    const patient = new Queue(zk, '/q')
+    await patient.put('running')
+    const running = await patient.take()
+    await patient.put('waiting', { priority: 101 })
+    const upToNow = await zxidOf('entries')
+    await running.retry()
+    await (await patient.take()).retry()
+    expect(await queue.purge({ upTo: upToNow })).to.equal(1)
+    expect((await patient.take()).value).to.equal('running')
+  })
+
   it('K22: discards the confirmed dead letters with their keys, and no other item', async () => {
     await Promise.all([queue.put(1), queue.put(2, { key: 'a' }), queue.put(3), queue.put(4), queue.put(5)])
     for (const _ of upTo(2)) await (await queue.take()).fail('no')

@@ -259,6 +259,14 @@ describe('K18: the failures of a queue', () => {
       expect(await failuresLeft()).to.equal(options.attempts ?? options.deliveriesMax ?? 10)
     })
 
+  it('include the crashes before a postponement', async () => {
+    await queue.put('fatal')
+    await lose(0, 6)
+    await (await queue.take()).postpone(0)
+    expect(await crashLoop(['/q'], { attempts: 2 })).to.equal(4)
+    expect(await dead()).to.deep.equal(['fatal'])
+  })
+
   it('include stops if deliveriesMax is given', async () => {
     await queue.put(0)
     await rollOut(3, obey, { deliveriesMax: 2 })
