@@ -1,6 +1,6 @@
 /**
  * Stops a peer or client in one order, whatever the cause. Each step has its own limit (model/timing.ts).
- * 1. A signal aborts. The application's work and requests end, while recipes hand over to other instances.
+ * 1. A signal aborts. The application's work, jobs and requests end, while recipes hand over to other instances.
  * 2. The recipes that the work may still have needed stop.
  * 3. The target closes.
  * `untilShutdown` and `start` share one for each target, so none of them closes it under another.
@@ -12,10 +12,12 @@ import { ZooKeeperError } from '../model/errors.ts'
 import { DEFAULT_DRAIN_MS, EXIT_AFTER_MS, STOP_WORK_MS } from '../model/timing.ts'
 import { bindContext } from './async-context.ts'
 import { awaitingCallers } from './caller.ts'
+import type { LogFields } from './logger.ts'
 import { onFatalHangup } from './stopping/hangup.ts'
 import { HttpDrain } from './stopping/http-drain.ts'
+import { RunningCalls } from './stopping/running-calls.ts'
 import { clearTimeout, setTimeout } from './timers.ts'
-import { waitFor } from './waits.ts'
+import { onSettled, waitFor } from './waits.ts'
 
 /** The key of a started client's own `Shutdown`. It is registered, so another copy of this package finds it too. */
 export const SHUTDOWN = Symbol.for('vivarium.shutdown')
@@ -55,7 +57,7 @@ interface RecipeStop {
 }
 
 interface Log {
-  warn(message: string): void
+  warn(message: string, fields?: LogFields): void
 }
 
 /** What a `Shutdown` uses of its process. */
@@ -84,6 +86,7 @@ export class Shutdown {
   /** That signal asks a member to leave for good. */
   leaves = false
   readonly http = new HttpDrain()
+  readonly calls = new RunningCalls()
   readonly #close: () => Promise<void>
   readonly #member: Log | undefined
   readonly #log: Log | undefined
@@ -102,6 +105,7 @@ export class Shutdown {
   #listensWithoutWork = false
   #isHeld = false
   #hasOwner = false
+  #hasEnded = false
   #markEnded = (): void => undefined
   /** Resolves when the target is closed. */
   readonly ended = new Promise<void>(resolve => {
@@ -163,24 +167,35 @@ export class Shutdown {
     if (this.#closed !== undefined) return
     // Requests share the limit of the application's work, if it has any.
     if (this.http.isBusy) this.#run({ timeout: this.#works.size > 0 ? 0 : STOP_WORK_MS }, () => this.http.drained())
+    const [own, ownTimeout] = [[...this.#works], this.#longestTimeout]
     for (const entry of this.#stops) {
       if (entry.isLate()) continue
       this.#stops.delete(entry)
       this.#run({ timeout: STOP_WORK_MS, isHandover: true }, entry.stop)
     }
     const timeout = this.#longestTimeout
+    this.calls.begin(this.#runtime)
     this.#workEnded = new Promise<void>(resolve => {
       const cancel = this.#runtime.schedule(timeout, () => {
         this.#warnOfWork(timeout)
         resolve()
       })
+      // A handover does not prolong the limit of the application's work.
+      const cancelOwn =
+        own.length > 0 && ownTimeout < timeout
+          ? this.#runtime.schedule(ownTimeout, () => {
+              this.#warnOfWork(ownTimeout)
+              for (const work of own) void this.leave(work)
+            })
+          : undefined
       this.#closeNow = () => {
         cancel()
+        cancelOwn?.()
         // The framework may have got the same signal, and be about to call `hold`.
         if (this.#hasOwner) this.#runtime.schedule(0, resolve)
         else resolve()
       }
-    })
+    }).then(() => this.calls.ended())
     this.#closed = this.#workEnded.then(() => (this.#isHeld ? undefined : this.#close().finally(() => this.end())))
     // Each piece of work reports a failure when it has ended.
     this.#closed.catch(() => undefined)
@@ -190,7 +205,7 @@ export class Shutdown {
 
   /** Call it after `begin`. Resolves when the target may close. @param workMs a further limit for the work */
   async finishWork(workMs?: number): Promise<void> {
-    if (this.#works.size > 0) {
+    if (this.#works.size > 0 || this.calls.isAwaited) {
       const cancel = this.#whenIdle(Math.min(this.#longestTimeout, workMs ?? Number.POSITIVE_INFINITY), () =>
         this.#closeNow(),
       )
@@ -238,10 +253,19 @@ export class Shutdown {
     return name === LEAVE_SIGNAL && !this.#isForOthers(name) && this.#member !== undefined && !this.#isUnderNodemon
   }
 
-  /** The target is closed. Gives the signals their default effect again. */
-  end(): void {
+  /**
+   * The target is closed. Gives the signals their default effect again.
+   * @param endsProcess then no call may fail for a function that is left behind, which would change the exit code
+   */
+  end(endsProcess = false): void {
     this.#stopListening()
     this.http.end()
+    // A function that is left behind may still end. Once the event loop is empty it cannot, and its caller goes on.
+    if (!this.#hasEnded && this.calls.hasAborted) {
+      const abandon = () => this.calls.abandon(!endsProcess)
+      this.calls.onNoneAborted(onSettled(emptyLoop(this.#runtime.signals), abandon, abandon))
+    }
+    this.#hasEnded = true
     this.#markEnded()
   }
 
@@ -323,10 +347,22 @@ export async function startAfresh<Client extends { readonly signal: AbortSignal;
   return start()
 }
 
-/** The timer does not keep the process alive, so one that has nothing left to do ends at once. */
-export function exitSoon(hasFailed: boolean): void {
+/**
+ * The timer does not keep the process alive, so one that has nothing left to do ends at once.
+ * @param hasCalls a top-level `await` of a call that never ends would make the exit code 13, unless the timer fires
+ */
+export function exitSoon(hasFailed: boolean, hasCalls = (): boolean => false): void {
   if (hasFailed) process.exitCode = 1
-  setTimeout(() => process.exit(), EXIT_AFTER_MS).unref()
+  const timer = setTimeout(() => process.exit(), EXIT_AFTER_MS).unref()
+  process.once('beforeExit', () => hasCalls() && timer.ref())
+}
+
+const emptyLoops = new WeakMap<EventEmitter, Promise<unknown>>()
+
+/** All stops share one listener. With one each, Node.js would warn of a leak from the eleventh on. */
+function emptyLoop(signals: EventEmitter): Promise<unknown> {
+  const listen = () => new Promise(resolve => signals.once('beforeExit', () => resolve(emptyLoops.delete(signals))))
+  return emptyLoops.getOrInsertComputed(signals, listen)
 }
 
 const NODEMON = /(?:^|[\s/\0])nodemon(?:\.js)?(?:$|[\s\0])/

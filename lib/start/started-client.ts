@@ -22,7 +22,8 @@ export interface StartedClient<T = any> extends Client<T> {
   readonly peer: OpenedPeer | undefined
   /**
    * Aborts when stopping begins: at `close()`, at a signal of the process, or because the peer has failed. The reason
-   * is an error with the code ABORTED, or the failure.
+   * is an error with the code ABORTED, or the failure. The stop waits 5 s for the running function of each recipe that
+   * has this signal.
    *
    * @example server.listen({ port: 8080, signal: zk.signal })
    */
@@ -49,9 +50,10 @@ export interface StartedClient<T = any> extends Client<T> {
    */
   close(options: CallOptions | undefined): Promise<void>
   /**
-   * Aborts `signal`, and waits for the work of `untilShutdown` and the services of a bus, each within its limit. Then
-   * it ends the session and closes the peer. It ends the client for all callers of `start()`, and the next call makes a
-   * new one. Idempotent. Rejects if the peer could not be closed cleanly.
+   * Aborts `signal`, and waits for the work of `untilShutdown`, the recipes whose signal has aborted, and the services
+   * of a bus, each within its limit. It does not wait for the function of a recipe that calls it. Then it ends the
+   * session and closes the peer. It ends the client for all callers of `start()`, and the next call makes a new one.
+   * Idempotent. Rejects if the peer could not be closed cleanly.
    *
    * @example await zk.close()
    */

@@ -58,7 +58,9 @@ export class Lifecycle {
   }
 
   start(): void {
-    if (this.#options.jobs) this.#runner.start()
+    if (!this.#options.jobs) return
+    if (this.#shutdown === undefined) this.#runner.start()
+    else this.#shutdown.calls.withTimeout(this.#options.jobStopTimeoutMs, () => this.#runner.start())
   }
 
   /**

@@ -14,8 +14,7 @@ import { createContender } from '../lease/contender.ts'
 import { Lease } from '../lease/lease.ts'
 import { Retry, unlessStale, withLimits } from '../lease/scope.ts'
 import type { AnyClient } from '../lease/znodes.ts'
-import { lead } from '../locks/lead.ts'
-import { runWhileHeld } from '../work/work-result.ts'
+import { electionAt, leadIn } from '../locks/lead.ts'
 import {
   inOrder,
   MEMBER,
@@ -34,7 +33,7 @@ interface RunContext {
   /** The partition's option `acl`. */
   readonly acl: Acl | undefined
   readonly shares$: Observable<readonly string[]>
-  readonly work: (lease: Lease, share: string) => unknown
+  readonly work: (lease: Lease, share: string) => Promise<void>
   readonly onShares: ((shares: readonly string[]) => void) | undefined
   readonly beforeRelease: ((share: string) => Promise<unknown>) | undefined
   /** Of each wait to join, in ms. */
@@ -155,7 +154,7 @@ export class PartitionRun {
       task.running = true
       this.#report()
       try {
-        await runWhileHeld(() => work(lease, share), lease)
+        await work(lease, share)
         // A share whose function has returned stays with this member until it moves.
         await lease.lost
       } finally {
@@ -166,7 +165,7 @@ export class PartitionRun {
     }
     const ended: Promise<void> = this.#starts
       .enter(stop.signal, start)
-      .then(() => lead(zk, sharePath(path, share), run, { name: id, acl, signal: release.signal }))
+      .then(() => leadIn(zk, electionAt(sharePath(path, share), acl), id, run, { signal: release.signal }))
       .catch(error => stop.signal.aborted || this.#fail(error))
       .then(() => {
         started()

@@ -18,6 +18,8 @@ import { aclOption, checkedPath, checkNames, contenderName, type RecipeOptions }
 import { checkWait, unlessStale } from '../lease/scope.ts'
 import { markStale } from '../lease/wait-queue-view.ts'
 import type { AnyClient } from '../lease/znodes.ts'
+import { keepOpen } from '../work/keep-open.ts'
+import { runWhileHeld } from '../work/work-result.ts'
 import { PartitionRun } from './partition-run.ts'
 import { inOrder, partitionView$ } from './partition-view.ts'
 
@@ -105,13 +107,17 @@ export class Partition {
     if (signal?.aborted) return
     const site = { what: 'onShares of a partition', path: this.path }
     const reporter = onShares && new Callback(internalsOf(this.#zk), site, onShares)
+    // Until the signal aborts, a function may only be waiting for the end of its lease.
+    const call = { what: 'the work on a share', path: this.path, signal, isIdle: () => !signal?.aborted }
+    const hold = (lease: Lease, share: string) =>
+      keepOpen(lease.internals, call, () => runWhileHeld(() => work(lease, share), lease))
     const context = {
       zk: this.#zk,
       path: this.path,
       name: this.#name,
       acl: this.#acl,
       shares$: this.#shares$,
-      work: bindContext(work),
+      work: bindContext(hold),
       onShares: (shares: readonly string[]) => reporter?.start(shares),
       beforeRelease: this.beforeRelease,
       timeout,

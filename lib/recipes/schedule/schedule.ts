@@ -22,7 +22,7 @@ import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lea
 import { checkWait, sleep, type WaitOptions } from '../lease/scope.ts'
 import { markStale } from '../lease/wait-queue-view.ts'
 import { type AnyClient, textOrNothing } from '../lease/znodes.ts'
-import { lead } from '../locks/lead.ts'
+import { electionAt, leadIn } from '../locks/lead.ts'
 import { followOption } from '../work/live-option.ts'
 import { cronTimes } from './cron-times.ts'
 import { expressionOf, ScheduleExpression } from './schedule-expression.ts'
@@ -56,6 +56,8 @@ export interface ScheduleOptions extends RecipeOptions {
   readonly runTimeoutMs?: number | undefined
 }
 
+type Contending = RecipeOptions & { readonly name: string }
+
 interface Times {
   readonly cron: string | Observable<string | undefined>
   readonly timeZone: string
@@ -88,10 +90,10 @@ export class Schedule {
   readonly path: string
   readonly #zk: Client<string>
   readonly #leader: ScheduleLeader
-  readonly #options: RecipeOptions
+  readonly #options: Contending
   readonly #times: Times
 
-  private constructor(zk: AnyClient, path: string, options: RecipeOptions, times: Times, leader: ScheduleLeader) {
+  private constructor(zk: AnyClient, path: string, options: Contending, times: Times, leader: ScheduleLeader) {
     if (!(leader instanceof ScheduleLeader))
       throw badArguments('Schedule: call `await Schedule.open(…)` instead of `new Schedule(…)`')
     this.#zk = zk.withCodec(text)
@@ -187,13 +189,14 @@ export class Schedule {
     checkWait('run', signal, timeout)
     if (signal?.aborted) return
     const withdraw = this.#register({ ...this.#times, job, name: this.#options.name, signal })
-    const leading = joinPath(this.path, 'leader')
+    const { name, acl } = this.#options
+    const election = electionAt(joinPath(this.path, 'leader'), acl)
     const ended = new AbortController()
     try {
       const expression = await this.#follow(signal, ended.signal)
       while (expression !== undefined && !signal?.aborted) {
-        const serve = (lease: Lease) => this.#leader.serve({ lease, job, expression })
-        await lead(this.#zk, leading, serve, { ...this.#options, signal, timeout })
+        const serve = (lease: Lease) => this.#leader.serve(lease, { job, expression, signal })
+        await leadIn(this.#zk, election, name, serve, { signal, timeout })
       }
     } catch (error) {
       if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error

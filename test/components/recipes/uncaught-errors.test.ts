@@ -5,7 +5,7 @@ import { builtFile } from '../../support/built.ts'
 
 function reject(before: string, after = '') {
   const program = `
-    import * as errors from '${pathToFileURL(builtFile('modules/lib/recipes/queue/workers/uncaught-errors.js'))}'
+    import * as errors from '${pathToFileURL(builtFile('modules/lib/recipes/work/uncaught-errors.js'))}'
     const stop = () => console.log(hadError())
     errors.watchUncaughtErrors()
     ${before}

@@ -11,6 +11,7 @@ import { type ClientInternals, internalsOf } from '../../../client/session/clien
 import { badArguments } from '../../../client/values/client-options.ts'
 import { hasCode } from '../../../model/errors.ts'
 import { TIMER_MS_MAX } from '../../../model/timing.ts'
+import { currentContext } from '../../../platform/async-context.ts'
 import { isWhole } from '../../../platform/option-checks.ts'
 import { isObservable, isToAwait, refuseGenerator } from '../../../platform/returned-work.ts'
 import { awaitAtMost, onAbort } from '../../../platform/waits.ts'
@@ -18,14 +19,15 @@ import { PerPath } from '../../lease/per-path.ts'
 import { checkNames } from '../../lease/recipe-options.ts'
 import { checkWait, stateWhere, type WaitOptions } from '../../lease/scope.ts'
 import { lacksSpace, pauseAfterRefusal } from '../../refused-writes.ts'
+import { keepOpen } from '../../work/keep-open.ts'
 import { followOption } from '../../work/live-option.ts'
 import { withRunTimeout } from '../../work/run-timeout.ts'
+import { noteUncaughtErrors, watchUncaughtErrors } from '../../work/uncaught-errors.ts'
 import { noticedAbortOf, runToEnd } from '../../work/work-result.ts'
 import type { WorkerActivity } from '../../worker-activity.ts'
 import type { QueueContext } from '../queue-context.ts'
 import type { QueueItem } from '../queue-item.ts'
 import { RunningItems } from './running-items.ts'
-import { noteUncaughtErrors, watchUncaughtErrors } from './uncaught-errors.ts'
 import { type Turn, WorkerSlots } from './worker-slots.ts'
 
 /** Options of `Queue.work`. */
@@ -60,7 +62,7 @@ export interface TakeOptions extends WaitOptions {
 interface Worker<T> {
   readonly internals: ClientInternals
   readonly site: CallbackSite & { readonly path: string }
-  readonly handler: Callback<[QueueItem<T>], unknown>
+  readonly handle: Handle<T>
   readonly signal: AbortSignal | undefined
   readonly runTimeoutMs: number | undefined
   /** For each item in progress, the function that tells it of a stop. */
@@ -100,20 +102,25 @@ export async function workOn<T>(
     throw badArguments(`work: runTimeoutMs must be a whole number from 1 to ${TIMER_MS_MAX}`)
   const internals = internalsOf(zk)
   const site = { what: 'the handler of a queue', path: layout.root, slowMs: WORK_SLOW_MS + (runTimeoutMs ?? 0) }
-  const handler = new Callback(internals, site, handle)
-  const worker: Worker<T> = { internals, site, handler, signal, runTimeoutMs, stops: new Set() }
+  const inContext = currentContext()
+  const worker: Worker<T> = { internals, site, handle, signal, runTimeoutMs, stops: new Set() }
   let timedOut: unknown
   const turnsOf = (running: RunningItems, stop: () => void): Turn => {
     let workedAt = internals.clock.now()
     return async (wait, taken) => {
       const began = internals.clock.now()
-      try {
-        const item = await take({ signal: wait, timeout, [RUNNING]: running })
+      let item: QueueItem<T> | undefined
+      const turn = async (): Promise<void> => {
+        item = await take({ signal: wait, timeout, [RUNNING]: running })
         taken()
         await activity.during(workOnOne(item, worker))
+      }
+      try {
+        // The stop also waits for a claim in flight, whose item is still handled.
+        await inContext(keepOpen, internals, { ...site, signal, isIdle: () => item === undefined }, turn)
         workedAt = internals.clock.now()
       } catch (error) {
-        if (wait.aborted && hasCode(error, 'ABORTED')) return
+        if ((wait.aborted || signal?.aborted) && hasCode(error, 'ABORTED')) return
         // An item whose lease is lost is delivered again.
         if (hasCode(error, 'LEASE_LOST')) return
         if (lacksSpace(error) && began - workedAt <= (timeout ?? Number.POSITIVE_INFINITY))
@@ -175,7 +182,8 @@ function watchStops<T>({ internals, signal, stops }: Worker<T>): () => void {
 }
 
 async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void> {
-  const { internals, site, handler, signal, runTimeoutMs, stops } = worker
+  const { internals, site, signal, runTimeoutMs, stops } = worker
+  const handler = new Callback(internals, site, worker.handle)
   const { lease } = item
   const noticed = noticedAbortOf(lease)
   const hadUncaughtError = noteUncaughtErrors()

@@ -1,6 +1,6 @@
 /**
  * Counts the uncaught exceptions and unhandled rejections of this process, without changing what they do.
- * Many applications stop gracefully after one. An item that causes such a stop must not come for ever.
+ * Many applications stop gracefully after one. An item or run that causes such a stop must not come for ever.
  */
 let watchers = 0
 let errors = 0

@@ -1,0 +1,135 @@
+/**
+ * The functions of the application that recipes are running, for the stop of one client.
+ * - The stop waits for a function whose call has an aborted signal, until its limit after stopping began.
+ * - It does not wait for a function that has called `close()`, or for those around it. They may await that call.
+ * - A function that the client closes under is logged.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { ZooKeeperError } from '../../model/errors.ts'
+import { STOP_WORK_MS } from '../../model/timing.ts'
+import type { LogFields } from '../logger.ts'
+import { afterMicrotasks } from '../waits.ts'
+
+export interface RecipeCall {
+  /** A constant, such as `the job of a schedule`. */
+  readonly what: string
+  readonly path?: string | undefined
+  /** The option of the recipe's call. */
+  readonly signal: AbortSignal | undefined
+  /** True if a close would cut nothing short, as while a worker waits for an item. */
+  isIdle?(): boolean
+  /** The recipe rejects if the function does, also after its signal has aborted. */
+  readonly rejects?: boolean
+}
+
+interface Running {
+  readonly call: RecipeCall
+  readonly timeout: number
+  readonly reject: (error: unknown) => void
+  hasCalledClose: boolean
+  /** Set while the stop may wait for it. */
+  cancelLimit: (() => void) | undefined
+}
+
+export class RunningCalls {
+  readonly #running = new Set<Running>()
+  readonly #around = new AsyncLocalStorage<readonly Running[]>()
+  readonly #timeout = new AsyncLocalStorage<number>()
+  /** The calls that the stop still waits for. */
+  readonly #awaited = new Set<Running>()
+  readonly #ended = Promise.withResolvers<void>()
+  #noneAborted: (() => void) | undefined
+
+  /** Whether `ended` may have to wait. */
+  get isAwaited(): boolean {
+    return this.#awaited.size > 0
+  }
+
+  get hasAborted(): boolean {
+    return this.#running.values().some(({ call }) => call.signal?.aborted)
+  }
+
+  get isEmpty(): boolean {
+    return this.#running.size === 0
+  }
+
+  /** The stop waits `timeout` ms for the recipes that `work` calls. */
+  withTimeout<R>(timeout: number, work: () => R): R {
+    return this.#timeout.run(timeout, work)
+  }
+
+  /** Settles as `work` does, which must call the function in its own async context. */
+  async during<R>(call: RecipeCall, work: () => Promise<R>): Promise<R> {
+    const { promise, resolve, reject } = Promise.withResolvers<R>()
+    const timeout = this.#timeout.getStore() ?? STOP_WORK_MS
+    const running: Running = { call, timeout, reject, hasCalledClose: false, cancelLimit: undefined }
+    // Without the filter, a function that starts its own next run would keep all former ones.
+    const around = this.#around.getStore()?.filter(each => this.#running.has(each)) ?? []
+    this.#running.add(running)
+    try {
+      this.#around.run([...around, running], work).then(resolve, reject)
+      return await promise
+    } finally {
+      this.#running.delete(running)
+      this.#release(running)
+      if (this.#noneAborted && !this.hasAborted) this.#noneAborted()
+    }
+  }
+
+  /** Calls back when `hasAborted` has become false. */
+  onNoneAborted(callback: () => void): void {
+    this.#noneAborted = callback
+  }
+
+  /** Call it synchronously in `close()`. */
+  releaseCallers(): void {
+    for (const running of this.#around.getStore() ?? []) {
+      running.hasCalledClose = true
+      this.#release(running)
+    }
+  }
+
+  /** Stopping begins, and with it the limit of each call. */
+  begin(clock: { schedule(afterMs: number, callback: () => void): () => void }): void {
+    for (const running of this.#running) {
+      if (running.call.signal === undefined || running.hasCalledClose) continue
+      running.cancelLimit = clock.schedule(running.timeout, () => this.#release(running))
+      this.#awaited.add(running)
+    }
+  }
+
+  /** Call it after `begin`. */
+  async ended(): Promise<void> {
+    if (this.#awaited.size === 0) return
+    // A listener of the stop may abort a signal of the application.
+    await afterMicrotasks()
+    for (const running of this.#awaited) if (!running.call.signal?.aborted) this.#release(running)
+    await this.#ended.promise
+  }
+
+  /** The client closes now. Logs one line for each recipe. */
+  close(warn: (message: string, fields: LogFields) => void): void {
+    for (const running of this.#awaited) this.#release(running)
+    const cut = this.#running.values().filter(({ call, hasCalledClose }) => !hasCalledClose && !call.isIdle?.())
+    for (const calls of Map.groupBy(cut, ({ call }) => `${call.what} ${call.path}`).values()) {
+      const { what, path } = calls[0]!.call
+      warn(`${what} has not ended, and is cut short because the client closes`, { path, calls: calls.length })
+    }
+  }
+
+  /**
+   * Ends the calls whose signal has aborted, as if their functions had thrown that abort.
+   * @param mayReject false leaves those pending that would pass the error on
+   */
+  abandon(mayReject: boolean): void {
+    for (const { call, reject } of this.#running)
+      if (call.signal?.aborted && (mayReject || !call.rejects))
+        reject(new ZooKeeperError('ABORTED', `${call.what} has not ended with the stop`, { path: call.path }))
+  }
+
+  #release(running: Running): void {
+    if (!this.#awaited.delete(running)) return
+    running.cancelLimit?.()
+    if (this.#awaited.size === 0) this.#ended.resolve()
+  }
+}
