@@ -3,8 +3,10 @@
  * A znode that already matches needs no write, so an interrupted import can be run again.
  */
 import type { Client } from '../../client/client.ts'
+import { except } from '../../client/session/reply-error.ts'
 import { ZooKeeperError } from '../../model/errors.ts'
 import { isWithin, parentOf } from '../../model/tree/path.ts'
+import { KEPT_IN_QUEUES, queueConflicts } from '../../model/tree/queue-restores.ts'
 import type { Znode } from '../../model/tree/znode.ts'
 import { sameZxid, ZERO } from '../../model/zxid.ts'
 import { withOwnBusKeys } from './bus-keys.ts'
@@ -65,7 +67,13 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   const { znodes: present } = await readSubtree(zk, whole.root, options, includes)
   const accepted = hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole)
   // A map of the target also serves a source without records.
-  const copy = withoutExpired({ ...withOwnBusKeys(accepted, present), ttls: await readTtls(zk, present, options) })
+  const live = withoutExpired({ ...withOwnBusKeys(accepted, present), ttls: await readTtls(zk, present, options) })
+  const { copy, deletes } = await besidePresentItems(
+    zk,
+    live,
+    present,
+    options.prune ? surplus(live.znodes, present) : [],
+  )
   const creates: Write[] = []
   const sets: Overwrite[] = []
   const setAcls: Overwrite[] = []
@@ -87,13 +95,29 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   return {
     copy,
     kept: options.onlyMissing ? new Set([...copy.znodes.keys()].filter(path => present.has(path))) : undefined,
-    deletes: options.prune ? surplus(copy.znodes, present) : [],
+    deletes,
     creates,
     sets,
     setAcls,
     raises: gaps.filter(({ by }) => by <= options.counterGapMax),
     notes: [...copy.notes, ...noteOn(warning, tooWide)],
   }
+}
+
+/** Leaves out what would give a key of a queue two items, or an item two delays. */
+async function besidePresentItems(
+  zk: Client,
+  copy: TreeCopy,
+  present: Znodes,
+  deletes: readonly Write[],
+): Promise<Pick<EnsemblePlan, 'copy' | 'deletes'>> {
+  const creates = [...copy.znodes.keys()].filter(path => !present.has(path))
+  const childrenOf = async (path: string) => (await except('NO_NODE', zk.getChildren(path))) ?? []
+  const { paths, keeps } = await queueConflicts({ creates, deletes: deletes.map(({ path }) => path) }, childrenOf)
+  if (paths.length === 0) return { copy, deletes }
+  const znodes = new Map([...copy.znodes].filter(([path]) => !keeps(path)))
+  const notes = [...copy.notes, ...paths.map(path => `${path} is ${KEPT_IN_QUEUES}`)]
+  return { copy: { ...copy, znodes, notes }, deletes: deletes.filter(({ path }) => !keeps(path)) }
 }
 
 /** An unmodified system znode such as `/`. It must not overwrite the data or the ACL of the target. */

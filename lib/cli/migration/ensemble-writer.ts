@@ -14,6 +14,7 @@ import { except } from '../../client/session/reply-error.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.ts'
 import { isWithin, joinPath } from '../../model/tree/path.ts'
+import { itemZnodeAt } from '../../model/tree/queue-restores.ts'
 import { CONTAINER_SENTINEL, isSentinel, ttlOf, type Znode } from '../../model/tree/znode.ts'
 import { bytesOfData } from '../../model/tree/znode-data.ts'
 import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.ts'
@@ -24,6 +25,8 @@ import { hasSystemZnodes, listed, sameData, showsAcl } from './tree-copy.ts'
 /** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'
 const STEPS_PER_MULTI = 100
+/** Half of the usual limit of a request. */
+const ITEM_BYTES_MAX = 512 * 1024
 
 /** What a write meets when a client of the target has changed its znode since the plan. */
 const CONFLICTS = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY', 'NO_CHILDREN_FOR_EPHEMERALS'] as const
@@ -56,7 +59,13 @@ export async function performPlan(zk: Client, plan: EnsemblePlan, options: Readi
   await perform(plan.sets, ({ path, znode, version }) => zk.set(path, dataOf(znode), { version }))
   // Quotas come last, because a subtree may be at its hard limit.
   for (const inPart of [(write: Write) => !isQuota(write), isQuota]) {
-    await perform(plan.creates.filter(inPart), write => create(zk, write))
+    const { singles, items } = byQueueItem(plan.creates.filter(inPart))
+    await perform(singles, ({ path, znode }) => zk.create(path, dataOf(znode), createOptions(znode)))
+    await perform(
+      items,
+      ({ parts }) => zk.multi(parts.map(({ path, znode }) => op.create(path, dataOf(znode), createOptions(znode)))),
+      ({ parts }) => sizeOfAll(parts),
+    )
     await perform(
       plan.raises.filter(inPart).flatMap(inMultis),
       raise => unlessReaped(raise, raiseCounter(zk, raise)),
@@ -96,9 +105,27 @@ function dataOf(znode: Znode): Uint8Array | undefined {
   return bytesOfData(znode.data) ?? undefined
 }
 
-function create(zk: Client, { path, znode }: Write): Promise<string> {
-  const acl = isGuarded(znode.acl) ? CREATOR_ALL_ACL : znode.acl
-  return zk.create(path, dataOf(znode), { acl, ...lifetimeOf(znode) })
+function sizeOfAll(writes: readonly Write[]): number {
+  return writes.reduce((sum, write) => sum + MULTI_BYTES + write.path.length + sizeOf(write), 0)
+}
+
+function createOptions(znode: Znode): CreateStepOptions {
+  return { acl: isGuarded(znode.acl) ? CREATOR_ALL_ACL : znode.acl, ...lifetimeOf(znode) }
+}
+
+/**
+ * The znodes of an item of a queue come in one transaction, with that of its key. A worker would drop an entry that
+ * lacks its pointer, and a put since the plan would give the key a second item.
+ */
+function byQueueItem(creates: readonly Write[]): { singles: Write[]; items: (Write & { parts: Write[] })[] } {
+  const groups = Map.groupBy(creates, ({ path }) => {
+    const item = itemZnodeAt(path)
+    if (item === undefined) return path
+    return item.hash === undefined ? `${item.queue}/entries/${item.id}` : `${item.queue}/keys/${item.hash}`
+  })
+  const items = [...groups.values()].filter(parts => parts.length > 1 && sizeOfAll(parts) <= ITEM_BYTES_MAX)
+  const grouped = new Set(items.flat())
+  return { singles: creates.filter(write => !grouped.has(write)), items: items.map(parts => ({ ...parts[0]!, parts })) }
 }
 
 type Raise = EnsemblePlan['raises'][number]

@@ -51,6 +51,7 @@ export interface ClientHistory<T> {
    *
    * A znode that did not exist then is deleted. If children would stay below it, the call rejects with NOT_EMPTY.
    * An entry that the `ttl` of its shared map has ended is left out. At `path`, it makes the call reject with NO_NODE.
+   * So is a second item of a key in a queue, or a second delay. If nothing else differs, it rejects with NODE_EXISTS.
    *
    * @example await zk.restoreAt('/config', yesterday, { recursive: true })
    */

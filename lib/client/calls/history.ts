@@ -8,6 +8,7 @@ import { sessionIdToBigint } from '../../model/ids.ts'
 import { withJsonForm } from '../../model/json-form.ts'
 import type { MultiStep } from '../../model/messages/request.ts'
 import { parentOf } from '../../model/tree/path.ts'
+import { KEPT_IN_QUEUES, queueConflicts } from '../../model/tree/queue-restores.ts'
 import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/znode.ts'
 import { formatZxid, isAfter, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.ts'
 import {
@@ -17,6 +18,7 @@ import {
   type PastZnode,
   type ZnodeDifference,
 } from '../channel/znode-history.ts'
+import { except } from '../session/reply-error.ts'
 import type { CallScope } from '../session/session-types.ts'
 import { expiredError, withoutExpired } from '../shared/expired-restores.ts'
 import { badArguments, type CallOptions } from '../values/client-options.ts'
@@ -82,6 +84,8 @@ interface Undo {
   /** Overwrites a later change. */
   readonly force: boolean
   readonly dryRun: boolean
+  /** Gets a line for each item of a queue that is left out. */
+  readonly note?: (line: string) => void
 }
 
 export interface UndoOptions extends RestoreOptions {
@@ -150,7 +154,7 @@ export class ZnodeHistoryReader<T> {
     const kept = await withoutExpired(found, this.#requests, scope)
     const changesPath = (all: ZnodeDifference[]) => all.some(each => each.path === server && this.#restoring(each))
     if (changesPath(found) && !changesPath(kept)) throw expiredError(path)
-    const steps = this.#stepsFor(kept)
+    const steps = this.#stepsFor(await this.#besidePresentItems(kept, scope))
     if (steps.length === 0) return () => this.#requests.stored(path, scope).then(() => [])
     return () => this.#restore(steps, then, recursive, scope)
   }
@@ -162,7 +166,7 @@ export class ZnodeHistoryReader<T> {
   async planUndo(
     path: string,
     zxid: bigint,
-    { force, dryRun }: Undo,
+    { force, dryRun, note }: Undo,
     scope: CallScope,
   ): Promise<() => Promise<string[]>> {
     const { chroot, whole } = this.#requests
@@ -188,8 +192,9 @@ export class ZnodeHistoryReader<T> {
         for (const ancestor of await this.#missingAncestors(shown, then, scope)) wanted.set(ancestor.path, ancestor)
       wanted.set(each, back)
     }
-    const kept = await withoutExpired([...wanted.values()], this.#requests, scope)
-    if (wanted.size > 0 && kept.length === 0) throw expiredError(chroot.toClient([...wanted.keys()][0]!))
+    const live = await withoutExpired([...wanted.values()], this.#requests, scope)
+    if (wanted.size > 0 && live.length === 0) throw expiredError(chroot.toClient([...wanted.keys()][0]!))
+    const kept = await this.#besidePresentItems(live, scope, note)
     // A znode that is deleted and created again meanwhile may have the same version.
     const checks = kept.flatMap(({ path, after }) =>
       after ? whole.unchangedStep(path, 'data', zxidToBigint(after.mzxid)) : [],
@@ -205,6 +210,26 @@ export class ZnodeHistoryReader<T> {
       else if (!dryRun) await this.#requests.stored(path, scope)
       return kept.map(each => chroot.toClient(each.path))
     }
+  }
+
+  /** Leaves out the second item of a key in a queue, and the second delay of an item. NODE_EXISTS if that is all. */
+  async #besidePresentItems(
+    all: readonly ZnodeDifference[],
+    scope: CallScope,
+    note?: Undo['note'],
+  ): Promise<ZnodeDifference[]> {
+    const { chroot, whole } = this.#requests
+    const pathsWithout = (state: 'before' | 'after') =>
+      all.flatMap(each => (each[state] === undefined && !isEphemeral(each) ? each.path : []))
+    const changes = { creates: pathsWithout('after'), deletes: pathsWithout('before') }
+    const childrenOf = async (path: string) => (await except('NO_NODE', whole.children(path, scope, false))) ?? []
+    const conflicts = await queueConflicts(changes, childrenOf)
+    const kept = all.filter(({ path }) => !conflicts.keeps(path))
+    const paths = conflicts.paths.map(path => chroot.toClient(path))
+    const isAll = paths.length > 0 && this.#stepsFor(kept).length === 0
+    for (const path of paths.slice(Number(isAll))) note?.(`${path} is ${KEPT_IN_QUEUES}`)
+    if (isAll) throw new ZooKeeperError('NODE_EXISTS', `${paths[0]} is ${KEPT_IN_QUEUES}`, { path: paths[0] })
+    return kept
   }
 
   #stepsFor(differences: readonly ZnodeDifference[]): MultiStep[] {

@@ -90,7 +90,7 @@ If one of these znodes has changed again, nothing is written.`,
     const start = wait ? await now() : undefined
     const zxid = word ? BigInt(word) : (await zk.history(path!, { limit: 1, recursive: true, signal }))[0]?.zxid
     if (zxid === undefined) throw new ZooKeeperError('NO_NODE', `the history has no change of ${path}`, { path })
-    const options: UndoOptions = { signal, [UNDO]: { force, dryRun } }
+    const options: UndoOptions = { signal, [UNDO]: { force, dryRun, note: line => out.notes([line]) } }
     const paths = await zk.restoreAt(path!, zxid, options)
     const lines = paths.map(each => `${each} ${dryRun ? 'would be' : 'is'} as before ${formatId(zxid)}`)
     out.result({ zxid, paths }, lines.length > 0 ? lines : `${path} is already as before ${formatId(zxid)}`)
