@@ -246,20 +246,19 @@ export function messageIn(error: unknown): string {
   return unlessThrows(() => String(error instanceof Error ? error.message : error)) ?? 'not printable'
 }
 
-const CAUSES_MAX = 10
-
 /**
- * A thrown value and up to ten of its causes, the nearest first. Each comes once, although causes may form a cycle.
+ * A thrown value and its causes, the nearest first. Each comes once, although causes may form a cycle.
  * @param directCauses those of one value; by default its `cause`
  */
 export function errorChain(
   thrown: unknown,
   directCauses = (each: unknown): readonly unknown[] => [fieldOf(each, 'cause')],
+  causesMax = 10,
 ): unknown[] {
   const chain = new Set([thrown])
   for (const each of chain)
     for (const cause of directCauses(each)) {
-      if (chain.size > CAUSES_MAX) return [...chain]
+      if (chain.size > causesMax) return [...chain]
       if (cause !== undefined) chain.add(cause)
     }
   return [...chain]
