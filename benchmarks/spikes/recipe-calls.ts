@@ -8,7 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Client, connect, json, op, Peer, sharedMap, start, syncFolder } from 'vivarium'
-import { Counter, IdAllocator, Queue, Topic } from 'vivarium/recipes'
+import { Counter, IdAllocator, type ListedItem, Queue, Topic } from 'vivarium/recipes'
 import * as z from 'zod'
 import { startPostgres } from '../ensembles/postgres.ts'
 import { endAllAtExit, removeFolder, temporaryFolder } from '../processes.ts'
@@ -40,6 +40,16 @@ async function withDead(zk: Client<unknown>, path: string, count: number) {
   const queue = await filled(zk, path, count)
   await repeat(count, async () => (await queue.take()).fail('refused'))
   return queue
+}
+
+async function allItems(queue: Pick<Queue<unknown>, 'items'>): Promise<ListedItem<unknown>[]> {
+  const items: ListedItem<unknown>[] = []
+  for (let size = 1000; size === 1000;) {
+    const page = await queue.items({ limit: 1000, after: items.at(-1)?.id })
+    items.push(...page)
+    size = page.length
+  }
+  return items
 }
 
 async function withChildren(zk: Client<unknown>, path: string, count: number): Promise<void> {
@@ -80,6 +90,27 @@ const calls: Record<string, Call> = {
   purge: async (zk, path, count) => {
     const queue = await filled(zk, path, count)
     return () => queue.purge()
+  },
+  items: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => allItems(queue)
+  },
+  remove: async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    const items = await allItems(queue)
+    return () => repeat(count, n => queue.remove(items[n]!))
+  },
+  'remove-delayed': async (zk, path, count) => {
+    const queue = new Queue(zk, path, { schema })
+    await repeat(count, n => queue.put(mail(n), { delay: 600_000 }))
+    const items = await allItems(queue)
+    return () => repeat(count, n => queue.remove(items[n]!))
+  },
+  'remove-running': async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    await repeat(count, () => queue.take())
+    const items = await allItems(queue)
+    return () => repeat(count, n => queue.remove(items[n]!, { running: true }))
   },
   dead: async (zk, path, count) => {
     const queue = await withDead(zk, path, count)

@@ -9,8 +9,8 @@ import { isObject } from '../../platform/option-checks.ts'
 import { refuseGenerator } from '../../platform/returned-work.ts'
 import type { Lease } from '../../recipes/lease/lease.ts'
 import type { LeadOptions } from '../../recipes/locks/lead.ts'
-import type { QueueOptions } from '../../recipes/queue/queue.ts'
-import type { QueueItem } from '../../recipes/queue/queue-item.ts'
+import type { ItemSchema, QueueOptions } from '../../recipes/queue/queue.ts'
+import type { CheckedItem, QueueItem } from '../../recipes/queue/queue-item.ts'
 import type { DueRun } from '../../recipes/schedule/schedule-job.ts'
 import type { CronTime, FleetCronOptions } from './cron-options.ts'
 
@@ -106,11 +106,23 @@ export function OnLeader(path: string, options: OnLeaderOptions = {}): JobDecora
  * is redelivered after a back-off. The boot fails with BAD_ARGUMENTS for a wrong path or option.
  *
  * @example
- * \@QueueWorker('/queues/mails', { concurrency: 4 })
+ * \@QueueWorker('/queues/mails', { schema: mailSchema, concurrency: 4 })
+ * async send({ value, lease }: CheckedItem<Mail>) {}
+ */
+export function QueueWorker<T>(
+  path: string,
+  options: QueueWorkerOptions<T> & { readonly schema: ItemSchema<T> },
+): JobDecorator<CheckedItem<T>>
+/**
+ * Without a schema, the value of an item may be undefined.
+ *
+ * @example
+ * \@QueueWorker('/queues/mails')
  * async send({ value, lease }: QueueItem<Mail>) {}
  */
 // biome-ignore lint/suspicious/noExplicitAny: without a codec, the method states the type of the items
-export function QueueWorker<T = any>(path: string, options: QueueWorkerOptions<T> = {}): JobDecorator<QueueItem<T>> {
+export function QueueWorker<T = any>(path: string, options?: QueueWorkerOptions<T>): JobDecorator<QueueItem<T>>
+export function QueueWorker<T>(path: string, options: QueueWorkerOptions<T> = {}): JobDecorator<QueueItem<T>> {
   return declare({ kind: 'QueueWorker', path, options })
 }
 

@@ -12,7 +12,7 @@ import { sortedEntries, yieldThread } from './batches.ts'
 import { type ItemState, readStates, removalSteps, unlessMissing } from './item-states.ts'
 import type { QueueContext, RunStep } from './queue-context.ts'
 import type { Failure } from './queue-item.ts'
-import { keyRemovalSteps, newItemSteps } from './queue-keys.ts'
+import { keepingUsedKeys, keyRemovalSteps, newItemSteps } from './queue-keys.ts'
 import { deliveriesOf, entryPrefix, hashOf, nextNumber, priorityOf } from './queue-layout.ts'
 
 /** An item that a `Queue` no longer delivers, and why. */
@@ -22,7 +22,7 @@ export interface DeadLetter<T> {
   /** Undefined also if the codec or the schema refuses it. */
   readonly value: T | undefined
   readonly priority: number
-  /** The reason that its last taker gave. */
+  /** The messages of its last error and of those inside it. If its workers lost their sessions, it says so. */
   readonly reason: string
   readonly deliveries: number
   /** The name of the last taker. */
@@ -142,9 +142,11 @@ async function readLetter(context: QueueContext, id: string, signal: AbortSignal
 
 /** The first step deletes the letter. */
 function write(
-  { durableZk: zk }: QueueContext,
+  { durableZk: zk, layout }: QueueContext,
   steps: readonly MultiOp<Uint8Array>[],
   signal: AbortSignal,
 ): Promise<void> {
-  return once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
+  return keepingUsedKeys(layout, steps, kept =>
+    once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(kept, { signal })),
+  )
 }

@@ -44,6 +44,8 @@ export interface StoredRecord extends DeliveryRecord {
   readonly retry?: RetryPosition | undefined
   /** The waits before its last deliveries. They tell a purge whether the item was running at its confirmation. */
   readonly waits: readonly Wait[]
+  /** The messages of the last failure that had any. */
+  readonly error?: string | undefined
 }
 
 export interface EarlierDeliveries extends StoredRecord {
@@ -164,6 +166,14 @@ export function wasWaitingAt(zxid: bigint, entry: Stat, record: Uint8Array | und
   )
 }
 
+export function lastErrorIn(record: Uint8Array | undefined): string | undefined {
+  return errorIn(parseRecord(record))
+}
+
+function errorIn({ error }: Partial<StoredRecord>): string | undefined {
+  return typeof error === 'string' ? error : undefined
+}
+
 function parseRecord(data: Uint8Array | undefined): Partial<StoredRecord> {
   return Object(tryDecode(json, data ?? null, '').value)
 }
@@ -195,7 +205,8 @@ export async function readDeliveries(
     const lost = record.lost + deliveries - record.deliveries
     const { excused } = record
     const postponed = isWhole(record.postponed, 0, excused) ? record.postponed : 0
-    return { deliveries, excused, lost, postponed, retry: retryPositionIn(record), waits: waitsIn(record), isStored }
+    const [retry, waits, error] = [retryPositionIn(record), waitsIn(record), errorIn(record)]
+    return { deliveries, excused, lost, postponed, retry, waits, error, isStored }
   })
 }
 
@@ -230,6 +241,9 @@ export async function writeRecord(
   try {
     await write(isStored)
   } catch (error) {
+    // The counts matter more. Without them, the failure would look like a crash.
+    if (record.error !== undefined && (hasCode(error, 'DATA_TOO_LARGE') || hasCode(error, 'QUOTA_EXCEEDED')))
+      return writeRecord({ zk, layout, folders }, { id, leasePath, isStored }, { ...record, error: undefined }, signal)
     const exists = hasCode(error, 'NODE_EXISTS')
     if (!exists && (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index === 0)) throw error
     if (!exists)

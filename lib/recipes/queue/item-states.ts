@@ -12,7 +12,7 @@ import { joinPath } from '../../model/tree/path.ts'
 import { callsAtOnce } from '../lease/concurrency-limit.ts'
 import { answered } from '../lease/scope.ts'
 import { childrenOf } from '../lease/znodes.ts'
-import { batchBytesMax, stepBytes, yieldAfterListing } from './batches.ts'
+import { batchBytesMax, inTurns, stepBytes } from './batches.ts'
 import type { QueueContext } from './queue-context.ts'
 import { delayOf, hashOf, type QueueLayout } from './queue-layout.ts'
 
@@ -24,9 +24,11 @@ export interface ItemState {
   /** Undefined if its entry is gone. */
   readonly status: ItemStatus | undefined
   readonly entry: Stat | undefined
-  /** The name of its lease's znode, if it has a key. kazoo's takers have none. */
+  /** The name of its lease's znode, if it has a key or comes from `withLease`. kazoo's takers have none. */
   readonly lease: string | undefined
   readonly lock: Stat | undefined
+  /** The name of its taker, if it is running. */
+  readonly taker: string | undefined
   readonly hasLetter: boolean
   /** Its name in `delayed/`. */
   readonly delay: string | undefined
@@ -69,9 +71,9 @@ export async function readStates(
     states.push(...(await readSome(context, ids.slice(at, at + size), signal)))
   const lacksDelay = ({ status, delay }: ItemState): boolean => status === 'delayed' && delay === undefined
   if (states.some(state => lacksDelay(state) && !delays.has(state.id))) {
-    const names = await childrenOf(zk, layout.delayed, signal, false)
-    await yieldAfterListing(zk, names)
-    for (const name of names) delays.set(delayOf(name).id, name)
+    await inTurns(zk, await childrenOf(zk, layout.delayed, signal, false), names => {
+      for (const name of names) delays.set(delayOf(name).id, name)
+    })
   }
   return states.map(state => (lacksDelay(state) ? { ...state, delay: delays.get(state.id) } : state))
 }
@@ -100,22 +102,31 @@ async function readSome(
     const [lock, hasLetter, record] = [next(), next() !== undefined, next()]
     const isParked = lock?.stat.ephemeralOwner === 0n
     const status = entry && (hasLetter ? 'dead' : isParked ? 'delayed' : lock ? 'running' : 'waiting')
-    const delay = isParked && lock.value?.length ? new TextDecoder().decode(lock.value) : undefined
-    return { id, status, entry, lease: undefined, lock: lock?.stat, hasLetter, delay, record, pointer }
+    const text = lock?.value?.length ? new TextDecoder().decode(lock.value) : undefined
+    const [delay, taker] = isParked ? [text, undefined] : [undefined, text]
+    return { id, status, entry, lease: undefined, lock: lock?.stat, taker, hasLetter, delay, record, pointer }
   })
-  return Promise.all(
-    states.map(async state => {
-      if (state.status !== 'running' || state.pointer === undefined) return state
-      const [lease] = await childrenOf(zk, layout.entry(state.id), signal)
-      if (lease !== undefined) return { ...state, lease }
-      const lock = await answered(internalsOf(zk), signal, () => zk.exists(layout.lock(state.id), { signal }))
-      // An item that has lost its lease meanwhile would look like one of kazoo.
-      return lock?.czxid === state.lock!.czxid ? state : (await readSome({ zk, layout }, [state.id], signal))[0]!
-    }),
-  )
+  return Promise.all(states.map(state => (state.pointer ? withLease({ zk, layout }, state, signal) : state)))
 }
 
-/** Removes an item that is not running, and leaves its key. */
+/** Adds the lease of a running item. If that has ended meanwhile, it reads the item again. */
+export async function withLease(context: ReadContext, state: ItemState, signal: AbortSignal): Promise<ItemState> {
+  const { zk, layout } = context
+  if (state.status !== 'running' || state.lease !== undefined) return state
+  const [lease] = await childrenOf(zk, layout.entry(state.id), signal)
+  if (lease !== undefined) return { ...state, lease }
+  const lock = await answered(internalsOf(zk), signal, () => zk.exists(layout.lock(state.id), { signal }))
+  // An item that has lost its lease meanwhile would look like one of kazoo.
+  if (lock?.czxid === state.lock!.czxid) return state
+  return withLease(context, (await readStates(context, [state.id], signal))[0]!, signal)
+}
+
+/** The zxid of the last write that gave an item a value. */
+export function revisionOf(entry: Stat, pointer: ReadValue<Uint8Array> | undefined): bigint {
+  return pointer?.stat.mzxid ?? entry.czxid
+}
+
+/** Removes an item that has no lease, and leaves its key. */
 export function removalSteps(layout: QueueLayout, item: ItemState, acl: Acl): MultiOp<Uint8Array>[] {
   const { id, entry, lock, hasLetter, delay, record } = item
   return [

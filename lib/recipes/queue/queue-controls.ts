@@ -18,7 +18,7 @@ import { lacksSpace } from '../refused-writes.ts'
 import { yieldAfterListing } from './batches.ts'
 import { type ItemStatus, isConflict, removalSteps, unlessMissing } from './item-states.ts'
 import type { QueueContext } from './queue-context.ts'
-import { keyRemovalSteps, nextRunOf, readKeys } from './queue-keys.ts'
+import { keepingUsedKeys, keyRemovalSteps, nextRunOf, outdatingSteps, readKeys } from './queue-keys.ts'
 
 /** How many items of a `Queue` are in each state. */
 export type QueueCounts = Readonly<Record<ItemStatus, number>>
@@ -81,10 +81,11 @@ export async function cancel(context: QueueContext, hash: string, signal: AbortS
   const { zk, layout, folders } = context
   await sync(context, signal)
   for (const retry = new Retry(internalsOf(zk), signal); ;) {
-    const { item } = (await readKeys(context, [hash], signal)).get(hash)!
+    const { item, others } = (await readKeys(context, [hash], signal)).get(hash)!
     if (item?.status === undefined) await internalsOf(zk).durability.stored(undefined, signal)
     if (item?.status === undefined || item.status === 'running') return false
-    const steps = [...removalSteps(layout, item, await folders.acl(signal)), ...keyRemovalSteps(layout, item)]
+    const removal = removalSteps(layout, item, await folders.acl(signal))
+    const steps = [...outdatingSteps(layout, others), ...removal, ...keyRemovalSteps(layout, item)]
     const conflict = await writeOnce(context, steps, signal)
     if (conflict === undefined) return true
     await retry.after(conflict)
@@ -95,16 +96,25 @@ export async function cancel(context: QueueContext, hash: string, signal: AbortS
  * Resolves with the conflict that has prevented the write, if any.
  * Any step could also fail because of a taker. So the write creates a receipt, which tells a retry what has happened.
  */
-export async function writeOnce(
+export async function writeOnce(context: QueueContext, steps: Steps, signal: AbortSignal): Promise<unknown> {
+  try {
+    await keepingUsedKeys(context.layout, steps, kept => writeWithReceipt(context, kept, signal))
+  } catch (error) {
+    if (!isConflict(error)) throw error
+    return error
+  }
+}
+
+async function writeWithReceipt(
   { zk, durableZk, layout, folders }: QueueContext,
   steps: Steps,
   signal: AbortSignal,
-): Promise<unknown> {
+): Promise<void> {
   const internals = internalsOf(zk)
   const receipt = joinPath(layout.puts, uuid(internals.random))
   const all = [op.create<Uint8Array>(receipt, undefined, { ephemeral: true, acl: folders.lastAcl }), ...steps]
   const write = inOneSession(internals, () => durableZk.withCodec(raw).multi(all, { signal }))
-  let conflict: unknown
+  let hasConflict = false
   try {
     await once(internals, signal, 'NODE_EXISTS', write).catch(error => {
       const deletes = lacksSpace(error) && !isUnknown(error) ? onlyDeletes(steps) : undefined
@@ -113,14 +123,13 @@ export async function writeOnce(
       return durableZk.withCodec(raw).multi([op.check(layout.entries), ...deletes], { signal })
     })
   } catch (error) {
-    if (!isConflict(error)) throw error
-    conflict = error
+    hasConflict = isConflict(error)
+    throw error
   } finally {
     // If this fails, the receipt goes with the session.
     const discard = () => answered(internals, NEVER_ABORTS, () => zk.delete(receipt, { ifExists: true }))
-    if (conflict === undefined) await unlessAborted(signal, discard()).catch(() => undefined)
+    if (!hasConflict) await unlessAborted(signal, discard()).catch(() => undefined)
   }
-  return conflict
 }
 
 /**
@@ -139,6 +148,6 @@ export async function sync({ zk, layout }: QueueContext, signal: AbortSignal): P
 }
 
 /** The leader's time costs a write, and the local one is good enough to tell `delayed` from `waiting`. */
-async function wallTime({ zk, time }: QueueContext, signal: AbortSignal): Promise<number> {
+export async function wallTime({ zk, time }: QueueContext, signal: AbortSignal): Promise<number> {
   return (internalsOf(zk).clock as Partial<Clock>).wall?.() ?? (await time.now(signal)).earliest
 }

@@ -3,16 +3,19 @@
  * - A delay is over at the time in its name.
  * - That time is too late if a clock was ahead when it was written. So a delay is also over when this process has known
  *   it for its whole length. That needs no wall clock, and is never early.
+ * - An import may have brought back a delay that the item no longer has. The end of that one leaves the item's lock.
  */
 import { op } from '../../client/calls/transaction.ts'
 import { internalsOf } from '../../client/session/client-internals.ts'
 import { raw } from '../../client/values/codec.ts'
+import type { Stat } from '../../client/values/stat.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { joinPath } from '../../model/tree/path.ts'
 import { callsAtOnce } from '../lease/concurrency-limit.ts'
 import { READING_MS_MAX } from '../lease/leader-time.ts'
 import { sharedRead } from '../lease/per-path.ts'
 import { answered } from '../lease/scope.ts'
+import { unlessMissing } from './item-states.ts'
 import type { QueueContext } from './queue-context.ts'
 import { delayOf, lengthOf } from './queue-layout.ts'
 
@@ -89,21 +92,41 @@ export class QueueDelays {
   }
 
   async #endDue(): Promise<void> {
-    const { zk, time } = this.#context
+    const { zk, layout, time } = this.#context
     const { earliest } = await time.now(new AbortController().signal)
     const now = internalsOf(zk).clock.now()
     const most = callsAtOnce(internalsOf(zk), ENDS_AT_ONCE)
     const over = this.#names.slice(0, most).filter(name => delayOf(name).until <= earliest)
     while (over.length < most && (this.#overstated.at(-1)?.deadline ?? Number.POSITIVE_INFINITY) <= now)
       over.push(this.#overstated.pop()!.name)
-    await Promise.all(over.map(name => this.#end(name)))
+    if (over.length === 0) return
+    const pathsOf = (name: string): string[] => {
+      const { id } = delayOf(name)
+      return [joinPath(layout.delayed, name), layout.lock(id), layout.letter(id)]
+    }
+    const steps = over.flatMap(pathsOf).map(path => op.get(path))
+    const results = await answered(internalsOf(zk), undefined, () => zk.withCodec(raw).multiRead(steps))
+    const stats = results.map(result => unlessMissing(result)?.stat)
+    const ends = over.map((name, at) => {
+      const [delay, lock, letter] = stats.slice(3 * at)
+      return delay && this.#end(name, letter === undefined && this.#hasLock(name, delay, lock))
+    })
+    await Promise.all(ends)
   }
 
-  async #end(name: string): Promise<void> {
+  /** Whether the item's lock belongs to this delay. Of two delays, the later one counts. */
+  #hasLock(name: string, delay: Stat, lock: Stat | undefined): boolean {
+    if (lock?.ephemeralOwner !== 0n) return false
+    if (lock.czxid === delay.czxid) return true
+    const { id } = delayOf(name)
+    return !this.#names.some(other => other > name && other.endsWith(id))
+  }
+
+  async #end(name: string, freesItem: boolean): Promise<void> {
     const { zk, layout } = this.#context
     const internals = internalsOf(zk)
     const delay = joinPath(layout.delayed, name)
-    const steps = [op.delete(delay), op.delete(layout.lock(delayOf(name).id))]
+    const steps = [op.delete(delay), ...(freesItem ? [op.delete(layout.lock(delayOf(name).id))] : [])]
     try {
       await answered(internals, undefined, () => zk.multi(steps))
     } catch (error) {

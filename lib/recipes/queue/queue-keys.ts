@@ -5,6 +5,7 @@
  *   only at the pointer's version of its claim. Otherwise it, or the taker after a crash, queues the next run.
  * - kazoo would delete that value unseen. So if it holds the item, a put creates another one.
  * - An item without its pointer is outdated. A taker removes it, and does not run it.
+ * - An import of release 0.13 may have given a key two pointers. Their items run in turn, until a put outdates both.
  */
 import { createHash } from 'node:crypto'
 import { type MultiOp, op, type ReadValue } from '../../client/calls/transaction.ts'
@@ -12,6 +13,7 @@ import { internalsOf } from '../../client/session/client-internals.ts'
 import { badArguments } from '../../client/values/client-options.ts'
 import { raw, text } from '../../client/values/codec.ts'
 import type { Stat } from '../../client/values/stat.ts'
+import { hasCode, type ZooKeeperError } from '../../model/errors.ts'
 import { parseAs } from '../../model/members/member-list.ts'
 import type { Acl } from '../../model/tree/acl.ts'
 import { joinPath, parentOf } from '../../model/tree/path.ts'
@@ -42,6 +44,8 @@ export interface KeyState {
   readonly exists: boolean
   /** The item that the key's pointer names. */
   readonly item: ItemState | undefined
+  /** The items of further pointers. */
+  readonly others: readonly string[]
 }
 
 /** What a put asks for. `now` is needed with a delay. */
@@ -111,7 +115,8 @@ export async function readKeys(
     const steps = some.map(hash => op.getChildren(layout.key(hash)))
     const results = await answered(internals, signal, () => zk.multiRead(steps, { signal }))
     const names = results.map(result => unlessMissing(result)?.children)
-    const ids = names.map((each, at) => each?.find(id => hashOf(id) === some[at]))
+    const pointers = names.map((each = [], at) => each.filter(id => hashOf(id) === some[at]))
+    const ids = pointers.map(([first]) => first)
     const items = await readStates(
       context,
       ids.flatMap(id => id ?? []),
@@ -120,7 +125,7 @@ export async function readKeys(
     for (const [at, hash] of some.entries()) {
       const item = ids[at] === undefined ? undefined : items.shift()
       if (item !== undefined && item.pointer === undefined) left.push(hash)
-      else keys.set(hash, { hash, exists: names[at] !== undefined, item })
+      else keys.set(hash, { hash, exists: names[at] !== undefined, item, others: pointers[at]!.slice(1) })
     }
     if (some.some(hash => !keys.has(hash))) await retry.after(undefined)
   }
@@ -134,6 +139,15 @@ export function addsItem({ item }: KeyState): boolean {
 
 /** The steps of a put. They fail if the key's item has left the state that was read. */
 export function putSteps(context: ReadContext, key: KeyState, value: KeyedValue, placement: Placement): Steps {
+  return [...outdatingSteps(context.layout, key.others), ...replacementSteps(context, key, value, placement)]
+}
+
+/** Takers then remove these items, and do not run them. */
+export function outdatingSteps(layout: QueueLayout, ids: readonly string[]): Steps {
+  return ids.map(id => op.delete(layout.pointer(id)))
+}
+
+function replacementSteps(context: ReadContext, key: KeyState, value: KeyedValue, placement: Placement): Steps {
   const { layout } = context
   const { hash, exists, item } = key
   const { data, priority, delay, now } = value
@@ -181,6 +195,23 @@ export function keyRemovalSteps(layout: QueueLayout, { id, pointer }: Pick<ItemS
   if (pointer === undefined) return []
   const path = layout.pointer(id)
   return [op.delete(path, { version: pointer.stat.version }), op.delete(parentOf(path))]
+}
+
+/** Writes steps that come from `keyRemovalSteps`. If a key has a further pointer, it writes them without its delete. */
+export async function keepingUsedKeys<Step extends MultiOp<unknown>>(
+  layout: QueueLayout,
+  steps: readonly Step[],
+  write: (steps: Step[]) => Promise<unknown>,
+): Promise<void> {
+  try {
+    await write([...steps])
+  } catch (error) {
+    const { path = '/' } = Object(error) as ZooKeeperError
+    const isKey = hasCode(error, 'NOT_EMPTY') && parentOf(path) === layout.keys
+    const at = isKey ? steps.findIndex(step => step.path === path) : -1
+    if (at === -1) throw error
+    await keepingUsedKeys(layout, steps.toSpliced(at, 1), write)
+  }
 }
 
 /**
@@ -233,7 +264,7 @@ export async function sweepKeys(
   signal: AbortSignal,
 ): Promise<void> {
   const { zk, layout, folders } = context
-  const write = (steps: Steps) => zk.withCodec(raw).multi(steps, { signal })
+  const write = (steps: Steps) => keepingUsedKeys(layout, steps, kept => zk.withCodec(raw).multi(kept, { signal }))
   try {
     const acl = await folders.acl(signal)
     const keys = [...(await readKeys(context, hashes, signal)).values()]

@@ -89,7 +89,7 @@ export class QueueLayout {
    * @param length the data of the delay's znode, from `lengthData`
    */
   park(id: string, now: TimeBounds, delay: number, acl: Acl, length: Uint8Array | undefined): MultiOp<Uint8Array>[] {
-    const name = `${digits(now.latest + delay)}${now.isLocal ? LOCAL : '-'}${id}`
+    const name = delayName(id, now.latest + delay, now.isLocal)
     const data = hashOf(id) === undefined ? undefined : text.encode(name)
     return [op.create(this.lock(id), data, { acl }), op.create(joinPath(this.delayed, name), length, { acl })]
   }
@@ -170,6 +170,11 @@ function compareNumbered(a: string, b: string, suffixOf: (name: string) => strin
 
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
+}
+
+/** The name of a znode in `delayed`. */
+export function delayName(id: string, until: number, isLocal: boolean): string {
+  return `${digits(until)}${isLocal ? LOCAL : '-'}${id}`
 }
 
 /** Parses the name of a znode in `delayed`. */

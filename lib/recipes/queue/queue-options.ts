@@ -2,10 +2,11 @@
 import { callbackLog } from '../../client/session/callback.ts'
 import { codecOf, internalsOf } from '../../client/session/client-internals.ts'
 import { badArguments } from '../../client/values/client-options.ts'
-import { type Codec, json, raw } from '../../client/values/codec.ts'
+import { type Codec, decodeValue, invalidData, json, raw } from '../../client/values/codec.ts'
 import {
   checkSchema,
   type StandardSchema,
+  validate,
   withoutSchema,
   withoutUpdates,
   withSchema,
@@ -28,7 +29,8 @@ export type ItemSchema<Output, Input = unknown> = StandardSchema<Output> & {
 export interface QueueOptions<T = never, Input = unknown> extends RecipeOptions {
   /**
    * Checks each item, on top of the client's codec, or of `json` if that is `raw`. `put` takes the schema's input, and
-   * rejects an invalid one with INVALID_DATA. Takers get its output. It does not apply to the steps of `done`.
+   * rejects an invalid one with INVALID_DATA. Takers get its output, also for an item without data, which it sees as
+   * `undefined`. It does not apply to the steps of `done`.
    *
    * @example new Queue(zk, '/queues/mails', { schema: z.object({ to: z.email() }) })
    * @default none
@@ -49,7 +51,8 @@ export interface QueueOptions<T = never, Input = unknown> extends RecipeOptions 
   readonly backoff?: number | ((failures: number) => number) | undefined
   /**
    * After this many deliveries without `done()`, an item becomes a dead letter. At least 1. Stops and crashes count
-   * too, and only `postpone` does not. @default none: see `attempts`
+   * too, and only `postpone` does not. With 1, a crash makes each running item a dead letter.
+   * @default none: see `attempts`
    */
   readonly deliveriesMax?: number | undefined
   /**
@@ -62,6 +65,8 @@ export interface QueueOptions<T = never, Input = unknown> extends RecipeOptions 
 export interface QueueRules extends DeliveryLimit {
   readonly sizeMax: number
   readonly itemCodec: Codec<unknown>
+  /** The value that a taker gets. Throws CODEC_ERROR and INVALID_DATA. */
+  readonly decodeItem: (data: Uint8Array | undefined, path: string) => unknown
   /** For the steps of `done`. */
   readonly resultCodec: Codec<unknown>
   /** In ms. */
@@ -98,18 +103,37 @@ function codecsOf(
   ofClient: Codec<unknown>,
   path: string,
   schema: StandardSchema<unknown> | undefined,
-): Pick<QueueRules, 'itemCodec' | 'resultCodec'> {
+): Pick<QueueRules, 'itemCodec' | 'decodeItem' | 'resultCodec'> {
   const resultCodec = withoutSchema(ofClient)
-  if (schema === undefined) return { itemCodec: withoutUpdates(ofClient), resultCodec }
+  if (schema === undefined) {
+    const decodeItem: QueueRules['decodeItem'] = (data, at) => decodeValue(ofClient, data ?? null, at)
+    return { itemCodec: withoutUpdates(ofClient), decodeItem, resultCodec }
+  }
   try {
     checkSchema('Queue', schema)
   } catch (error) {
     throw error instanceof ZooKeeperError ? badArguments(error.reason, path) : error
   }
   // The client may come from another copy of this package, so the name tells its codec.
-  return ofClient === resultCodec && ofClient.name === raw.name
-    ? { itemCodec: withoutUpdates(withSchema(json, schema)), resultCodec: bytesOrJson }
-    : { itemCodec: withoutUpdates(withSchema(ofClient, schema)), resultCodec }
+  const isRaw = ofClient === resultCodec && ofClient.name === raw.name
+  const stored = isRaw ? json : ofClient
+  return {
+    itemCodec: withoutUpdates(withSchema(stored, schema)),
+    decodeItem: checkedDecoder(stored, schema),
+    resultCodec: isRaw ? bytesOrJson : resultCodec,
+  }
+}
+
+/** `withSchema` lets `undefined` pass, but a handler relies on the schema's type. */
+function checkedDecoder(stored: Codec<unknown>, schema: StandardSchema<unknown>): QueueRules['decodeItem'] {
+  const outputOf = (input: unknown): unknown => {
+    const result = validate(schema, input)
+    if (result.issues !== undefined) throw invalidData(result.issues)
+    return result.value
+  }
+  const ofData = { ...stored, decode: (bytes: Uint8Array) => outputOf(stored.decode(bytes)) }
+  const ofNothing = { ...stored, decode: () => outputOf(undefined) }
+  return (data, path) => decodeValue(data === undefined ? ofNothing : ofData, data ?? new Uint8Array(), path)
 }
 
 function backoffOf(zk: AnyClient, path: string, option: QueueOptions['backoff']): QueueRules['backoff'] {

@@ -17,7 +17,7 @@ import { childrenOf } from '../lease/znodes.ts'
 import { createRecordFolder } from './delivery-record.ts'
 import type { QueueContext } from './queue-context.ts'
 import { sweepKeys } from './queue-keys.ts'
-import { compareTakers, compareText, delayOf, hashOf, type QueueLayout } from './queue-layout.ts'
+import { compareEntries, compareTakers, compareText, delayOf, hashOf, type QueueLayout } from './queue-layout.ts'
 import { type RecordedPosition, RetryOrder, readPositions } from './retry-order.ts'
 
 const KEPT_MS = 10_000
@@ -71,7 +71,7 @@ export class QueueView {
   /** The records whose item is gone, until they are being deleted. */
   readonly orphans: Set<string>
   readonly #keys: Set<string>
-  /** By hash. A key has several items only after a put on one that kazoo was holding. */
+  /** By hash. A key has several items only after a put on one that kazoo was holding, or after an import. */
   readonly #itemsOfKeys = new Map<string, Set<string>>()
   /** The keys with no item or several, until they are being swept. */
   readonly untidyKeys = new Set<string>()
@@ -180,7 +180,7 @@ export class QueueView {
     if (this.#returned.has(name) && !this.#entries.has(name)) this.orphans.add(name)
     else this.orphans.delete(name)
     if (names === this.#keys) this.#updateKey(name)
-    else if (names === this.#entries || names === this.#taken) this.#updateKeyOf(name)
+    else if (names === this.#entries || names === this.#taken || names === this.#returned) this.#updateKeyOf(name)
     if (this.#free.has(name) && this.#returned.has(name)) this.#unplaced.set(name, Symbol())
     else this.#unplaced.delete(name)
     if (names === this.#entries && type === 'created') this.#order.added(name)
@@ -204,12 +204,12 @@ export class QueueView {
     this.#updateKey(hash)
   }
 
-  /** No item of a key is free while another one is locked. */
+  /** Only the first item of a key is free, and only while none is locked. */
   #updateKey(hash: string): void {
-    const items = this.itemsOf(hash)
+    const items = this.itemsOf(hash).sort(compareEntries)
     const isLocked = items.some(id => this.#taken.has(id))
     for (const id of items)
-      if (isLocked) this.#free.delete(id)
+      if (isLocked || id !== items[0]) this.#free.delete(id)
       else this.#free.add(id)
     if (items.length > 1 || (items.length === 0 && this.#keys.has(hash))) this.untidyKeys.add(hash)
     else this.untidyKeys.delete(hash)

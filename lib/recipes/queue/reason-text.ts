@@ -1,30 +1,18 @@
-/** The text that the record of a delivery keeps of a failure. Any value can be thrown, so nothing here throws. */
-import { errorChain, fieldOf } from '../../model/errors.ts'
-import { textOf } from '../../model/thrown-text.ts'
+/** The texts that a dead letter and the record of a delivery keep of a failure. Nothing here throws. */
+import { unlessThrows } from '../../model/errors.ts'
+import { allMessages, isError, messageOf } from '../../model/thrown-text.ts'
+import type { EarlierDeliveries } from './delivery-record.ts'
 
-const REASON_LENGTH_MAX = 1000
-
-/** The text of a reason, and those of its causes. `fetch` says only there why it has failed. */
+/** A plain object is stored as JSON, unless it has a cycle or a bigint. */
 export function reasonText(reason: unknown): string {
-  let text = ''
-  for (const own of errorChain(reason, directCauses).map(ownText))
-    if (!text.includes(own)) text += text === '' ? own : `: ${own}`
-  return text.slice(0, REASON_LENGTH_MAX)
+  const withMessages = (_: string, value: unknown): unknown => (isError(value) ? messageOf(value) : value)
+  const json = unlessThrows(() => (reason?.constructor === Object ? JSON.stringify(reason, withMessages) : undefined))
+  return allMessages(reason, json)
 }
 
-function directCauses(reason: unknown): readonly unknown[] {
-  if (!(reason instanceof Error)) return []
-  const errors = reason instanceof AggregateError && fieldOf(reason, 'errors')
-  return [fieldOf(reason, 'cause')].concat(Array.isArray(errors) ? errors : [])
-}
-
-/** A plain object is stored as JSON if it can be. */
-function ownText(reason: unknown): string {
-  if (reason instanceof Error) return textOf(fieldOf(reason, 'message'))
-  try {
-    return (reason?.constructor === Object && JSON.stringify(reason)) || textOf(reason)
-  } catch {
-    // It has a cycle or a bigint.
-    return textOf(reason)
-  }
+/** For an item that has reached its limit without an error of its last delivery. */
+export function notDoneText(deliveries: number, { lost, error }: EarlierDeliveries): string {
+  const losses = `In ${lost} of them, the worker's session or lease was lost: it crashed, stalled or was cut off`
+  const known = [...(lost > 0 ? [losses] : []), ...(error === undefined ? [] : [`The last error was: ${error}`])]
+  return [`not done in ${deliveries} deliveries`, ...known].join('. ')
 }

@@ -139,6 +139,8 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
     'Queue.putBackAll': options => queue.putBackAll(options),
     'Queue.discardAll': options => queue.discardAll(options),
     'Queue.counts': options => queue.counts(options),
+    'Queue.items': options => queue.items(options),
+    'Queue.remove': options => queue.remove({ id: 'entry-100-0000000099' }, options),
     'Queue.dead': options => queue.dead(options),
     'Queue.putBack': options => queue.putBack(letter, options),
     'Queue.discard': options => queue.discard(letter, options),

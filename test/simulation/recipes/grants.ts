@@ -6,6 +6,7 @@
  * - K4: no contender overtakes an earlier one.
  */
 
+import { parentOf } from '../../../lib/model/tree/path.ts'
 import type { Lease } from '../../../lib/recipes/index.ts'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 import { Violation } from '../checkers/violation.ts'
@@ -33,7 +34,7 @@ export class Grants {
   readonly #dependencies: GrantsDependencies
   /** The leases whose znode exists, by its path. */
   readonly #held = new Map<string, Held & { aborted: boolean }>()
-  /** Znodes that an operator deletes. Their holders' signals cannot abort in time. */
+  /** Znodes that an operator deletes, or their parents. Their holders' signals cannot abort in time. */
   readonly #seized = new Set<string>()
   /** The number of leases so far. */
   count = 0
@@ -85,7 +86,7 @@ export class Grants {
   asked(held: Held): boolean {
     const { what, lease, life } = held
     if (lease.signal.aborted) return false
-    if (this.isValid(held) || this.#seized.has(lease.path)) return true
+    if (this.isValid(held) || this.#isSeized(lease.path)) return true
     throw new Violation('K2', `${life.name} still relies on ${what}, which the ensemble has taken from it`)
   }
 
@@ -104,6 +105,11 @@ export class Grants {
     await life.call('delete', () => life.zk.delete(path, { ifExists: true }), ['CONNECTION_LOSS', 'SESSION_EXPIRED'])
   }
 
+  /** An operator may delete any lease below this znode. */
+  seizesBelow(parent: string): void {
+    this.#seized.add(parent)
+  }
+
   committed({ changes }: Pick<Committed, 'changes'>): void {
     for (const { type, path } of changes) {
       const held = type === 'deleted' ? this.#held.get(path) : undefined
@@ -111,9 +117,13 @@ export class Grants {
       this.#held.delete(path)
       const { life, what, lease } = held
       const couldTell = life.process.alive && !life.process.paused && !this.#dependencies.wakes(life)
-      if (!held.aborted && couldTell && !this.#seized.has(path))
+      if (!held.aborted && couldTell && !this.#isSeized(path))
         throw new Violation('K2', `${life.name} is not notified that it has lost ${what} with fence ${lease.fence}`)
     }
+  }
+
+  #isSeized(path: string): boolean {
+    return this.#seized.has(path) || this.#seized.has(parentOf(path))
   }
 
   #contenders(parent: string, counts: (name: string) => boolean): ZnodeState[] {

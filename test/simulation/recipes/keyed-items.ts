@@ -2,6 +2,7 @@
  * K21 and K22: the keys of a queue, as its callers know them, compared with the one committed sequence.
  * Each put has a value of its own. The sequence says which is the last of its key, and what each claim has found.
  * K18: a postponement holds for its delay, and is no failure.
+ * K24: `remove` deletes the value that was listed and no other, and a running one only if it is asked to.
  */
 import { nameOf, parentOf } from '../../../lib/model/tree/path.ts'
 import type { QueueItem } from '../../../lib/recipes/index.ts'
@@ -33,6 +34,17 @@ interface Removal {
   confirmed: ReadonlyMap<string, KeyedPut | undefined> | undefined
 }
 
+/** A call of `remove` that is in flight, or whose outcome is unknown. */
+export interface ItemRemoval {
+  readonly id: string
+  readonly put: KeyedPut
+  readonly running: boolean
+  /** A transaction has done what it asks for. */
+  isDone: boolean
+  /** Since the call, the item has been in a state in which the call leaves it. */
+  mayRefuse: boolean
+}
+
 type State = 'queued' | 'running' | 'dead'
 
 interface Key {
@@ -55,6 +67,7 @@ interface Claim {
 
 export class KeyedItems {
   readonly #removals = new Set<Removal>()
+  readonly #itemRemovals = new Set<ItemRemoval>()
   readonly #deliveriesMax: number
   readonly #chain: Chain
   readonly #root: string
@@ -134,6 +147,23 @@ export class KeyedItems {
     return () => this.#removals.delete(removal)
   }
 
+  /** Allows the removal of one listed value, until `wasRemoved`. */
+  removes(id: string, put: KeyedPut, running: boolean): ItemRemoval {
+    const removal = { id, put, running, isDone: false, mayRefuse: false }
+    this.#itemRemovals.add(removal)
+    this.#noteRefusals()
+    return removal
+  }
+
+  /** For a call whose outcome is known. @param result undefined if it has failed */
+  wasRemoved(removal: ItemRemoval, result: boolean | undefined): void {
+    const { put, isDone, mayRefuse } = removal
+    this.#itemRemovals.delete(removal)
+    if (result === true && !isDone)
+      throw new Violation('K24', `remove reports ${put.value} as removed, which it is not`)
+    if (result === false && !mayRefuse) throw new Violation('K24', `remove has left ${put.value}`)
+  }
+
   /** Returns a check for the end of a call that must change all items in this state. */
   expectChangeOf(call: string, state: State): () => void {
     const before = this.#keysIn(state).map(key => ({ key, changes: key.changes }))
@@ -151,17 +181,28 @@ export class KeyedItems {
         ({ type, path }) => type === 'deleted' && parentOf(path) === folder && (name ?? nameOf(path)) === nameOf(path),
       )
     const items = this.#items()
+    // The writes of takers have no receipt.
+    const isOfCaller = own.some(({ type, path }) => type === 'created' && parentOf(path) === `${this.#root}/puts`)
     for (const [name, key] of this.#keys) {
       const { id, last } = key
-      if (id !== undefined && own.some(({ path }) => path.includes(id))) key.changes++
-      if (id === undefined || items.has(name)) continue
+      if (id === undefined) continue
+      if (own.some(({ path }) => path.includes(id))) key.changes++
+      const lease = own.find(({ type, path }) => type === 'deleted' && parentOf(path) === `${this.#root}/entries/${id}`)
+      if (isOfCaller && lease !== undefined) {
+        const put = items.has(name) ? this.#claims.get(lease.path)?.last : last
+        if (!this.#isAskedFor(id, put, true))
+          throw new Violation('K24', `${put?.value} is removed while it runs, and no call has asked for that`)
+      }
+      if (items.has(name)) continue
       key.id = undefined
-      if (deletes(`${this.#root}/entries/${id}`)) {
-        if (!last!.hasRun) throw new Violation('K21', `${last!.value} is the last value of its key, and has never run`)
+      if (lease !== undefined) {
+        if (!isOfCaller && !last!.hasRun)
+          throw new Violation('K21', `${last!.value} is the last value of its key, and has never run`)
         continue
       }
       key.removals++
-      if (key.cancels === 0) this.#checkRemoval(id, last!, deletes(`${this.#root}/dead`, id) ? 'dead' : 'queued')
+      if (!this.#isAskedFor(id, last, false) && key.cancels === 0)
+        this.#checkRemoval(id, last!, deletes(`${this.#root}/dead`, id) ? 'dead' : 'queued')
     }
     for (const [name, { id, put }] of items) this.#found(this.key(name), id, put)
     for (const { type, path } of own) {
@@ -171,6 +212,7 @@ export class KeyedItems {
         this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused })
     }
     if (this.#names('keys').length !== items.size) throw new Violation('K21', 'a key has no item')
+    this.#noteRefusals()
   }
 
   /** A restore has lost some puts, and has brought back some items that were done. */
@@ -180,6 +222,22 @@ export class KeyedItems {
     const items = this.#items()
     for (const [name, key] of this.#keys)
       Object.assign(key, { id: items.get(name)?.id, last: items.get(name)?.put, claims: Number.POSITIVE_INFINITY })
+  }
+
+  #isAskedFor(id: string, put: KeyedPut | undefined, isRunning: boolean): boolean {
+    const calls = [...this.#itemRemovals].filter(
+      call => call.id === id && call.put === put && (call.running || !isRunning),
+    )
+    for (const call of calls) call.isDone = true
+    return calls.length > 0
+  }
+
+  #noteRefusals(): void {
+    for (const call of this.#itemRemovals) {
+      const { id, last } = this.key(call.put.key)
+      const isHeld = !call.running && this.#names(`entries/${id}`).length > 0
+      call.mayRefuse ||= id !== call.id || last !== call.put || isHeld
+    }
   }
 
   #checkRemoval(id: string, put: KeyedPut, state: State): void {

@@ -136,6 +136,35 @@ const mutants: readonly Mutant[] = [
     'fits: (item, zxid) => wasDeadAt(item, zxid) && item.lock!.czxid % 2n === 0n,',
   ],
   [
+    'remove deletes a later put of the key',
+    /no call has asked|at the confirmation/,
+    'items/item-removal',
+    'revision === revisionOf(entry, pointer)\n  const isListedRun',
+    'true\n  const isListedRun',
+  ],
+  [
+    'remove deletes a running item without the option',
+    /K2:|while it runs/,
+    'items/item-removal',
+    "running || item.status !== 'running'",
+    'true',
+  ],
+  [
+    'remove ends the run of a later put',
+    /while it runs/,
+    'items/item-removal',
+    ' && entry.czxid <= revision && revision < lock!.czxid',
+    '',
+  ],
+  [
+    'remove takes a conflict for success',
+    /reports .* as removed/,
+    'items/item-removal',
+    'if (conflict === undefined) return true',
+    'return true',
+  ],
+  ['remove gives up after a conflict', /remove has left/, 'items/item-removal', 'await retry.after(conflict)', 'break'],
+  [
     'a lower concurrency leaves the waits',
     /K23/,
     'workers/worker-slots',
@@ -156,7 +185,7 @@ describe('simulation of a queue with keys', function () {
     [1, 3, ''],
     [4, 80, ' @long'],
   ] as const)
-    it(`K21 to K23: holds for seeds ${first} to ${last}${tag}`, async () => {
+    it(`K21 to K24: holds for seeds ${first} to ${last}${tag}`, async () => {
       for (let seed = first; seed <= last; seed++) expect(await violationOf(entry.recipeRun, seed)).to.equal('')
     })
 

@@ -89,7 +89,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect(await drain(two)).to.deep.equal([])
     const [letter, ...others] = await two.dead()
     expect(letter).to.include({ value: 'poison', priority: 100, deliveries: 3, taker: '2' })
-    expect(letter!.reason).to.equal('not done in 2 deliveries')
+    expect(letter!.reason).to.match(/^not done in 2 deliveries\. In 2 of them, the worker's session or lease was lost/)
     expect(others).to.deep.equal([])
 
     await two.putBack(letter!)

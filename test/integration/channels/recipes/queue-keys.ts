@@ -45,6 +45,26 @@ export const queueKeysSuite = suite('Queue with keys and controls', ({ bench, it
     await expectNothingLeft()
   })
 
+  it('K24: lists items, and removes those that no later put has replaced', async () => {
+    const [one, two] = [await queueAt(1), await queueAt(2)]
+    await one.putAll(['running', 'retried'])
+    await one.put('old', { key: 'a' })
+    const running = await one.take()
+    await (await one.take()).retry({ delay: HOUR_MS, reason: new Error('no route') })
+    const items = await two.items()
+    expect(items.map(({ value, status, lastError }) => [value, status, lastError])).to.deep.equal([
+      ['running', 'running', undefined],
+      ['retried', 'delayed', 'no route'],
+      ['old', 'waiting', undefined],
+    ])
+    await one.put('new', { key: 'a' })
+    expect(await Promise.all(items.map(item => two.remove(item)))).to.deep.equal([false, true, false])
+    expect(await two.remove(items[0]!, { running: true })).to.equal(true)
+    expect((await bench.run(running.lease.lost))!.code).to.equal('LEASE_LOST')
+    expect(await drain(one)).to.deep.equal(['new'])
+    await expectNothingLeft()
+  })
+
   it('K21: runs a running item once more with the last value, however its delivery ends', async () => {
     const [one, two] = [await queueAt(1), await queueAt(2)]
     await one.put(0, { key: '' })

@@ -1,4 +1,4 @@
-/** The record of a returned item, as release 0.6 writes it, and with the fields that 0.13 has added. */
+/** The record of a returned item, as release 0.6 writes it, and with the fields that 0.13 and 0.14 have added. */
 import { expect } from 'chai'
 import { op, text } from '../../../../lib/index.ts'
 import { Queue } from '../../../../lib/recipes/index.ts'
@@ -55,6 +55,17 @@ describe('the record of a returned item', () => {
     )
   })
 
+  it('gives the last error, and is written with the next one', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const { zk, queue } = await queueWith(
+      ensemble,
+      '{"deliveries":3,"excused":3,"lost":0,"postponed":3,"error":"no route"}',
+    )
+    expect((await queue.items())[0]!.lastError).to.equal('no route')
+    await (await queue.take()).retry({ reason: new Error('fetch failed', { cause: 'refused' }) })
+    expect((await zk.get(RECORD)).value).to.match(/^\{"deliveries":4,.*\]\],"error":"fetch failed: refused"\}$/)
+  })
+
   it('tells a purge by its waits whether the item was running at a zxid', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const { zk, queue } = await queueWith(ensemble, FULL)
@@ -72,7 +83,7 @@ describe('the record of a returned item', () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const { zk } = await queueWith(
       ensemble,
-      '{"deliveries":3,"excused":2,"lost":0,"postponed":9,"retry":1,"waits":[7]}',
+      '{"deliveries":3,"excused":2,"lost":0,"postponed":9,"retry":1,"waits":[7],"error":7}',
     )
     await (await new Queue(zk, '/jobs').take()).retry()
     expect(JSON.parse((await zk.get(RECORD)).value!)).to.include({ deliveries: 4, excused: 2, postponed: 0 })

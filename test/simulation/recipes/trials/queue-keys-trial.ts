@@ -1,6 +1,6 @@
 /**
- * Producers that put and cancel a few keys, workers whose concurrency changes, and operators that pause and purge.
- * - K1: two items of a key never run at once. K18, K21 and K22: keyed-items.ts.
+ * Producers that put and cancel a few keys, workers whose concurrency changes, and operators that remove items.
+ * - K1: two items of a key never run at once. K18, K21, K22 and K24: keyed-items.ts.
  * - K23: no item begins above the current concurrency.
  */
 import { BehaviorSubject } from 'rxjs'
@@ -59,6 +59,20 @@ export const queueKeysTrial: MakeTrial = world => {
     if (result === true && key.removals === removals) throw new Violation('K21', 'cancel has removed nothing')
   }
 
+  /** An operator chooses an item from a list, which is old by the time of the call. */
+  const remove = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const wentBack = chain.watchLoss(life.zk.session.id)
+    const { result: listed = [] } = await attempt(life, 'items', timeout => queue.items({ timeout }))
+    if (listed.length === 0) return
+    const item = listed.find(({ status }) => status === 'running') ?? random.pick(listed)
+    const running = random.withProbability(0.5)
+    await life.pause(random.waiting(random.pick([5, 100])))
+    if (running) grants.seizesBelow(`${PATH}/entries/${item.id}`)
+    const removal = items.removes(item.id, items.putOf(item.value), running)
+    const { result, outcome } = await attempt(life, 'remove', timeout => queue.remove(item, { running, timeout }))
+    if (outcome !== 'unknown') items.wasRemoved(removal, wentBack() ? undefined : result)
+  }
+
   /** An operator who confirms the call sees the queue some time before it. */
   const removeAll =
     (call: 'purge' | 'discardAll', state: 'queued' | 'dead') => async (life: Life, queue: Queue<string>) => {
@@ -89,6 +103,7 @@ export const queueKeysTrial: MakeTrial = world => {
       await Promise.all(Array.from({ length: random.pick([1, 1, 4]) }, () => put(life, queue)))
       if (random.withProbability(0.25))
         await random.pick([cancel, cancel, purge, purge, putBackAll, discardAll, pause])(life, queue)
+      else if (random.withProbability(0.3)) await remove(life, queue)
       await life.pause(random.waiting(random.pick([10, 300])))
     }
     while (life.lives && items.left > 0) {

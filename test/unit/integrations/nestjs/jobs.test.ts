@@ -14,7 +14,7 @@ import {
 } from '../../../../lib/integrations/nestjs/index.ts'
 import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.ts'
 import { aborted } from '../../../../lib/platform/waits.ts'
-import { Queue } from '../../../../lib/recipes/index.ts'
+import { type CheckedItem, Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
 import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.ts'
 import { openEnsemble } from '../../../../lib/testing/index.ts'
 import { applications, decorate, jobClass } from '../../../support/peers/nest-application.ts'
@@ -235,6 +235,30 @@ describe('the jobs of a Nest application', () => {
       await queue.put('a')
       await sleep(900)
       expect([seen, await queue.discardAll()]).to.deep.equal([['<a>', '<a>', '<a>'], 1])
+    })
+
+    it('lets a method rely on the value only under a schema', () => {
+      const method = { value: ({ value }: CheckedItem<string>) => value.length }
+      QueueWorker('/q', { schema: z.string() })({}, 'send', method)
+      QueueWorker('/q', { schema: z.string() })({}, 'send', { value: ({ value }: QueueItem<string>) => value })
+      // @ts-expect-error the schema has another output
+      QueueWorker('/q', { schema: z.number() })({}, 'send', method)
+      // @ts-expect-error an item may be empty
+      QueueWorker('/q', { codec: text })({}, 'send', method)
+    })
+
+    it('K24: aborts the lease of a running item that is removed, and goes on', async () => {
+      const seen: unknown[] = []
+      const worker = jobClass(QueueWorker('/q'), ({ value, failures, lease }) => {
+        seen.push([value, failures])
+        return value === 'stuck' && aborted(lease.signal)
+      })
+      const queue = new Queue((await bootOn(1, [worker])).get(Client), '/q')
+      await queue.putAll(['stuck', 'next'])
+      await sleep(100)
+      expect(await queue.remove((await queue.items({ status: 'running' }))[0]!, { running: true })).to.equal(true)
+      await sleep(100)
+      expect([seen.join(), await queue.size()]).to.deep.equal(['stuck,0,next,0', 0])
     })
 
     it('K21, K22: runs only the last value of a key, and nothing during a pause', async () => {

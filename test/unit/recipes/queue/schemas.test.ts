@@ -1,14 +1,14 @@
 /** The schema of a queue's items, as its option or in the client's codec. */
 import { expect } from 'chai'
 import * as z from 'zod'
-import { type Client, json, op, raw, withSchema } from '../../../../lib/index.ts'
-import { Queue, Topic } from '../../../../lib/recipes/index.ts'
+import { type Client, json, op, raw, text, withSchema } from '../../../../lib/index.ts'
+import { type CheckedItem, Queue, type QueueItem, Topic } from '../../../../lib/recipes/index.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 import { record, resultOf, upTo } from '../../../support/peers/observations.ts'
 import { refused } from '../../../support/refusal.ts'
 
 const Mail = z.object({
-  subject: z.string().transform(text => text.replaceAll('&', '&amp;')),
+  subject: z.string().transform(subject => subject.replaceAll('&', '&amp;')),
   copies: z.number().default(1),
 })
 
@@ -60,9 +60,28 @@ describe('the schema of a queue', () => {
     // @ts-expect-error the schema has no `undefined`
     await refused(queue.put(undefined), 'INVALID_DATA')
     await queue.put({ size: '7' })
-    const size: number | undefined = (await queue.take()).value?.size
-    expect(size).to.equal(7)
+    // @ts-expect-error the schema may refuse a listed item
+    expect((await queue.items())[0]!.value.size).to.equal(7)
+    const item: CheckedItem<{ size: number }> = await queue.take()
+    const [size, anyQueue, anyItem]: [number, Queue<{ size: number }, { size: string }>, QueueItem<{ size: number }>] =
+      [item.value.size, queue, item]
+    await anyItem.retry()
+    // @ts-expect-error without a schema, an item may be empty
+    const unchecked: string = (await new Queue(zk.withCodec(text), anyQueue.path).take()).value
+    expect([size, unchecked]).to.deep.equal([7, '{"size":"7"}'])
   })
+
+  for (const data of [undefined, new Uint8Array()])
+    it(`gets an item with ${data ? 'no bytes' : 'no data'} like any value, but only as the option`, async () => {
+      const put = () => new Queue<Uint8Array | undefined>(zk.withCodec(raw), '/q').put(data)
+      await Promise.all([put(), put(), put()])
+      const inCodec = new Queue(zk.withCodec(withSchema(json, z.string())), '/q')
+      const withDefault = new Queue(zk, '/q', { schema: z.string().default('all') })
+      expect([(await inCodec.take()).value, (await withDefault.take()).value]).to.deep.equal([undefined, 'all'])
+      const strict = new Queue(zk, '/q', { schema: z.string(), attempts: 1 })
+      await refused(strict.take({ timeout: 500 }), 'OPERATION_TIMEOUT')
+      expect((await strict.dead())[0]!.reason).to.match(/^INVALID_DATA/)
+    })
 
   it('leaves the items that a worker cannot read to another one, and counts a failure for each try', async () => {
     const former = new Queue(zk, '/q', { schema: z.literal('mail'), attempts: 3 })
