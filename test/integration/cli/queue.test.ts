@@ -44,6 +44,36 @@ describe('vivarium queue', function () {
     expect(await json('counts', path)).to.deep.equal([{ ...counts, paused: false }])
   })
 
+  it('lists items in pages, as a table and as JSON', async () => {
+    await (await queue.take()).retry({ delay: 600_000, reason: 'no\nroute' })
+    const { stdout, stderr } = await run('items', path, '--limit', '2')
+    const lines = stdout.trimEnd().split('\n')
+    expect(lines.map(line => line.replace(/ +/g, ' ').replace(/^\S+ \d+ (\w+ \w+) \S+Z/, '$1'))).to.deep.equal([
+      'ID REVISION STATUS TIME DELIVERIES VALUE LAST ERROR',
+      'delayed due 0 delayed',
+      'running taken 1 running',
+    ])
+    const [retried, second] = await json('items', path, '--after', /--after (\S+)/.exec(stderr)![1]!)
+    expect([retried.lastError, second.value, second.status]).to.deep.equal(['no\nroute', 'second', 'waiting'])
+    expect(Date.parse(retried.dueAt) - Date.parse(retried.putAt)).to.be.within(599_000, 660_000)
+    expect((await json('items', path, '--status', 'running')).map(({ value }) => value)).to.deep.equal(['running'])
+    expect((await run('items', path, '--status', 'dead')).code).to.equal(64)
+  })
+
+  it('removes one item, a running one only with --running, and no later put of its key', async () => {
+    const codeOf = async (...words: string[]) => (await run('remove', path, ...words)).code
+    const [{ id }] = await json('items', path, '--status', 'running')
+    expect([await codeOf(id), await codeOf(id, '--yes')]).to.deep.equal([64, 5])
+    expect(await json('remove', path, id, '--yes', '--running')).to.deep.equal([{ path, removed: id }])
+    expect(await codeOf(id, '--yes')).to.equal(2)
+    await queue.put('old', { key: 'a' })
+    const old = (await json('items', path)).at(-1)
+    await queue.put('new', { key: 'a' })
+    expect([await codeOf(old.id, '--yes'), await codeOf(old.id, old.revision, '--yes')]).to.deep.equal([64, 4])
+    expect(await codeOf(old.id, (await json('items', path)).at(-1).revision, '--yes')).to.equal(0)
+    expect(await queue.counts()).to.deep.equal({ waiting: 2, delayed: 1, running: 0, dead: 1 })
+  })
+
   it('puts dead letters back, and purges without a terminal only with --yes', async () => {
     const refused = await run('purge', path)
     expect([refused.code, refused.stderr.includes('3 items'), refused.stderr.includes('--yes')]).to.deep.equal([

@@ -10,7 +10,7 @@ import { isTerminal } from '../../input.ts'
 import { aligned } from '../../output.ts'
 import { readsBelow } from '../znodes/reads-below.ts'
 
-type QueueCall = Omit<Call, 'flags'>
+export type QueueCall = Omit<Call, 'flags'>
 
 const HEADINGS = ['QUEUE', 'WAITING', 'DELAYED', 'RUNNING', 'DEAD', 'PAUSED']
 
@@ -60,7 +60,7 @@ export async function discard(call: QueueCall, isConfirmed: boolean): Promise<nu
   return 0
 }
 
-function declined({ out }: QueueCall): number {
+export function declined({ out }: QueueCall): number {
   out.notes(['nothing was deleted'])
   return 1
 }
@@ -93,7 +93,7 @@ function print({ out }: QueueCall, queues: readonly QueueView[]): void {
 }
 
 /** The shell reads the terminal itself, and would run the answer as its next line. */
-async function confirms({ stdin, out, signal, workingPath }: QueueCall, items: string): Promise<boolean> {
+export async function confirms({ stdin, out, signal, workingPath }: QueueCall, items: string): Promise<boolean> {
   if (!isTerminal(stdin) || workingPath !== undefined) refuse(`this would delete ${items}. Add --yes to confirm that`)
   const message = `Delete ${items}? [y/N]`
   out.diagnostic({ kind: 'question', message }, message)

@@ -1,12 +1,25 @@
-/** `vivarium queue`: lists queues, and operates one. queue-operations.ts has the implementation. */
+/** `vivarium queue`: lists queues, and operates one. queue-operations.ts and queue-items.ts implement it. */
+import type { ItemsOptions } from '../../../recipes/queue/items/listed-items.ts'
 import { type Command, command, OPTIONAL_PATH, PATH, subcommand } from '../../command.ts'
 import { serverFlags } from '../../server-flags.ts'
 
 const operations = () => import('./queue-operations.ts')
+const itemOperations = () => import('./queue-items.ts')
 const hints = { NO_NODE: 'vivarium queue lists the queues' }
 const NO_QUEUE = { 2: 'there is no queue at PATH' }
+const LIST_AGAIN = 'vivarium queue items lists the items'
 const NOT_CONFIRMED = { 1: 'not confirmed, so nothing was deleted' }
 const askingFlags = { yes: { short: 'y', help: 'does not ask; needed without a terminal' }, ...serverFlags } as const
+const itemsFlags = {
+  status: { value: 'STATE', kind: ['waiting', 'delayed', 'running'], help: 'only waiting, delayed or running items' },
+  limit: { value: 'N', range: [1, 1000], help: 'lists at most this many items (100)' },
+  after: { value: 'ID', help: 'continues after this item' },
+  ...serverFlags,
+} as const
+const removeFlags = {
+  running: { help: "also deletes a running item, and aborts its worker's lease" },
+  ...askingFlags,
+} as const
 
 export const queueCommands: readonly Command[] = [
   command({
@@ -27,6 +40,36 @@ export const queueCommands: readonly Command[] = [
     exitCodes: NO_QUEUE,
     hints,
     run: async call => (await operations()).showCounts(call),
+  }),
+  command({
+    name: 'queue',
+    summary: 'lists the waiting, delayed and running items of a queue',
+    details: 'The output has their values and last errors, which may be secrets.',
+    operands: [subcommand('items'), PATH],
+    flags: itemsFlags,
+    examples: ['vivarium queue items /queues/mails --status running', 'vivarium queue items /queues/mails --json'],
+    exitCodes: NO_QUEUE,
+    hints,
+    run: async call => (await itemOperations()).listItems(call, call.flags as ItemsOptions),
+  }),
+  command({
+    name: 'queue',
+    summary: 'deletes one item of a queue',
+    details:
+      'It asks first. ID and REVISION are as vivarium queue items prints them.\n' +
+      'An item with a key needs its REVISION, so that a later put of that key stays.',
+    operands: [subcommand('remove'), PATH, { name: 'ID' }, { name: 'REVISION', optional: true }],
+    flags: removeFlags,
+    writes: true,
+    examples: ['vivarium queue remove /queues/mails entry-100-0000000007 4294967310 --running'],
+    exitCodes: {
+      ...NOT_CONFIRMED,
+      2: 'there is no such queue or item',
+      4: 'its key was put again',
+      5: 'it is running',
+    },
+    hints: { NO_NODE: LIST_AGAIN, BAD_VERSION: LIST_AGAIN, NOT_EMPTY: '--running deletes it, and aborts its lease' },
+    run: async call => (await itemOperations()).removeItem(call, call.flags),
   }),
   command({
     name: 'queue',
