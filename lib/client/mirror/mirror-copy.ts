@@ -33,6 +33,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
   zxid: Zxid = ZERO
   readonly invalid = new Map<string, ZooKeeperError>()
   #invalidSnapshot: ReadonlyMap<string, ZooKeeperError> | undefined
+  readonly isOfMap: boolean
   keepsHidden = false
   /** The names of the znodes that are kept although the client cannot read them. */
   readonly hidden = new Set<string>()
@@ -49,8 +50,16 @@ export class MirrorCopy<T> implements DecodedZnodes {
    * @param root the server path of the root znode.
    * @param decodes false for a znode that gets no value
    */
-  constructor(root: string, codec: Codec<T>, chroot: Chroot, others: SharedMirrors, decodes = (_name: string) => true) {
-    this.#decodes = decodes
+  constructor(
+    root: string,
+    codec: Codec<T>,
+    chroot: Chroot,
+    others: SharedMirrors,
+    decodes?: (name: string) => boolean,
+  ) {
+    this.#decodes = decodes ?? (() => true)
+    // A shared value decodes only its root.
+    this.isOfMap = decodes?.('key') === true
     this.#root = root
     this.#codec = codec
     this.#boundCodec = bindCodec(codec)

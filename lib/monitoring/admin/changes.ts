@@ -6,6 +6,7 @@
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
  * - A request that repeats the id `attempt` of an earlier one gets that one's outcome, and writes nothing.
  * - A request with `again` follows one without an answer. It succeeds if the znode is as that one would leave it.
+ * - A `typed` path of a new znode, perhaps with the `name` of a child, may stand for a key. Two meanings are AMBIGUOUS.
  * - The write itself waits for no store. So the answer can tell a change that is made from one that is not.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
  * - `check` only asks the instances about a value. It needs the same rights as a change.
@@ -30,6 +31,7 @@ import { Refusal } from './http-answers.ts'
 import type { Changed, Failure } from './page/answers.ts'
 import { badParameter, pathIn, wholeNumberIn, zxidIn } from './parameters.ts'
 import { type QueueChange, queueChanges, type Written } from './queue-changes.ts'
+import { meaningsOf } from './typed-paths.ts'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
@@ -87,7 +89,10 @@ export class Changes {
       const zk = await openClient()
       try {
         const value = name === 'set' || name === 'check' ? await editedValue(zk, path, sent) : sent
-        return await (name === 'check' ? check(zk, path, value) : perform(name, { zk, path, query, value }))
+        if (name === 'check') return await check(zk, path, value)
+        const meanings = query.has('typed') ? await meaningsOf(zk, path, query.get('name')) : [{ path }]
+        if (meanings.length > 1) return { code: 'AMBIGUOUS', message: 'This may be a path or a key.', meanings }
+        return await perform(name, { zk, path: meanings[0]!.path, query, value })
       } finally {
         // A session that cannot close expires.
         await except('CONNECTION_LOSS', zk.close({ timeout: CLOSE_TIMEOUT_MS }))

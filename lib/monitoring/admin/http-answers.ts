@@ -77,7 +77,7 @@ export function failureOf(error: unknown): Failure {
   const { code, path, reason, outcome } = error
   const replaced = CALL.test(reason) ? refusals[code]?.(path ?? 'the znode') : undefined
   const message = `${replaced ?? (reason.replace(CALL, '') || 'The ensemble has not carried out the request')}.`
-  return { code, message, ...(outcome === 'unknown' && { isInDoubt: true }) }
+  return { code, message, path, ...(outcome === 'unknown' && { isInDoubt: true }) }
 }
 
 export function sendFailure(response: ServerResponse, error: unknown): void {

@@ -86,6 +86,9 @@ input { min-width: 0; width: 100%; }
 label { display: grid; gap: 0.2rem; color: var(--soft); font-size: 0.87rem; }
 label > * { color: var(--ink); font-size: 1rem; }
 label > textarea { width: 100%; padding: 0.75rem; background: var(--well); resize: vertical; font-size: 0.9rem; }
+fieldset { display: grid; gap: 0.4rem; min-width: 0; margin: 0; border: 1px solid var(--line); border-radius: 0.45rem; }
+.choice { grid-template-columns: 1.5rem minmax(0, 1fr); align-items: center; gap: 0.5rem; }
+.choice input { margin: 0; }
 .finder { flex: 0 1 26rem; }
 .switch { display: flex; }
 .switch button { border-radius: 0; margin-left: -1px; }
@@ -106,6 +109,8 @@ th, td { padding: 0.42rem 0.6rem; text-align: left; vertical-align: baseline; }
 th { color: var(--soft); font-size: 0.8rem; font-weight: 600; white-space: nowrap; }
 td { border-top: 1px solid var(--line); }
 td:has(.name) { min-width: 7rem; }
+/* A table shares its width by the longest texts, so one long error would squeeze the other columns. */
+td > :is(p, div):not(.actions) { max-width: 30rem; }
 td code, td time { white-space: nowrap; }
 td a { display: inline-block; min-width: 1.6rem; min-height: 1.6rem; vertical-align: top; }
 td a .badge { text-decoration: underline; }
@@ -124,7 +129,11 @@ td .error { min-width: 12rem; white-space: normal; }
 
 @media (max-width: 40rem) {
   .bar, main { padding-inline: 0.75rem; }
-  nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.4rem 0.45rem; }
+  .bar.top { padding-top: 0.4rem; gap: 0.25rem 0.4rem; font-size: 0.87rem; }
+  .bar.top .row { gap: 0.25rem; }
+  .brand > span { display: none; }
+  nav.bar { flex-wrap: nowrap; padding-top: 0; overflow-x: auto; scrollbar-width: thin; white-space: nowrap; }
+  nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.5rem 0.45rem; outline-offset: -2px; }
   .card { padding: 0.8rem; }
   td:has(> .actions), table:has(.actions) th:last-child { position: static; }
   .finder { flex: 1 0 100%; }

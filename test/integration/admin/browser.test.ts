@@ -216,7 +216,7 @@ describe('the admin page in a browser', function () {
     await has('dialog :is(del, ins)', ['- two', '+ one'])
     await zk.set('/past', 'three')
     await page.click('Write this value')
-    await page.shows('BAD_VERSION')
+    await page.shows('Conflict. Another client has written version 2.')
     await page.click('Cancel')
     await has('.history .name', ['three', 'two', 'one'])
     await page.until(`${textsOf('.history bdi')}.includes(${JSON.stringify(hostname())})`)

@@ -19,6 +19,17 @@ export interface Failure {
   readonly isInDoubt?: boolean | undefined
   /** The answers of the instances, if their objections have stopped a change. */
   readonly verdict?: Verdict | undefined
+  /** The znode that it is about. */
+  readonly path?: string | undefined
+  /** For AMBIGUOUS. */
+  readonly meanings?: readonly Meaning[] | undefined
+}
+
+/** What a path that an operator has typed may stand for. */
+export interface Meaning {
+  readonly path: string
+  /** Present if the path is that of a key of a shared map. */
+  readonly entry?: { readonly map: string; readonly key: string }
 }
 
 export interface Problem extends Failure {

@@ -8,14 +8,11 @@ const KEY = `vivarium token ${location.pathname}`
 
 class Failed extends Error implements Failure {
   readonly code: string
-  readonly isInDoubt: Failure['isInDoubt']
-  readonly verdict: Failure['verdict']
 
-  constructor({ code, message, isInDoubt, verdict }: Failure) {
-    super(message)
-    this.code = code
-    this.isInDoubt = isInDoubt
-    this.verdict = verdict
+  constructor(failure: Failure) {
+    super(failure.message)
+    this.code = failure.code
+    Object.assign(this, failure)
   }
 }
 

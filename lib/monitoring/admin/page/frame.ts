@@ -8,6 +8,7 @@ const THEME_KEY = 'vivarium theme'
 const DEFAULT_NAME = 'vivarium'
 const verdicts = {
   healthy: ['good', 'Healthy'],
+  unread: ['plain', 'Serving'],
   degraded: ['warn', 'Needs attention'],
   down: ['bad', 'Not serving'],
 } as const
@@ -28,12 +29,18 @@ export class Frame {
   readonly #failed = new Map<string, Failure>()
   readonly #stale = h('div', {})
   #ensemble: EnsembleView | undefined
-  #workProblems = 0
+  /** Undefined while queues and schedules are not read. */
+  #workProblems: number | undefined
   #said: string | undefined
 
   constructor(togglePause: () => void, signOut: () => void) {
     this.#pause = button('Pause', togglePause)
-    const brand = h('span', { class: 'brand' }, h('img', { src: '-/icon.svg', alt: '', width: 26 }), 'vivarium')
+    const brand = h(
+      'span',
+      { class: 'brand' },
+      h('img', { src: '-/icon.svg', alt: '', width: 26 }),
+      h('span', {}, 'vivarium'),
+    )
     const tools = [this.#liveness, this.#pause, themeChoice(), button('Sign out', signOut)]
     const top = h('div', { class: 'bar top' }, brand, this.#state, h('div', { class: 'row push' }, tools))
     const skip = button('Skip to content', () => this.focus(), { class: 'skip' })
@@ -49,6 +56,9 @@ export class Frame {
   showTabs(tabs: readonly Tab[]): void {
     const link = ({ title, href, isCurrent }: Tab) => h('a', { href, 'aria-current': isCurrent && 'page' }, title)
     update(this.#tabs, tabs.map(link))
+    // On a phone, the tabs are one row that scrolls.
+    const { offsetLeft, offsetWidth } = this.#tabs.querySelector<HTMLElement>('[aria-current]')!
+    this.#tabs.scrollLeft = offsetLeft - (this.#tabs.clientWidth - offsetWidth) / 2
   }
 
   focus(): void {
@@ -61,19 +71,21 @@ export class Frame {
     this.#drawState()
   }
 
-  /** The problems of queues and schedules count as they do in the overview. */
-  showWorkProblems(count: number): void {
-    this.#workProblems = count
+  /** The problems of queues and schedules count as they do in the overview. They outlast a read that fails. */
+  showWorkProblems(count: number | undefined): void {
+    this.#workProblems = count ?? (this.#workProblems || undefined)
     this.#drawState()
   }
 
   #drawState(): void {
     if (this.#ensemble === undefined) return
     const { name, verdict, leader, readOnly } = this.#ensemble
-    const [tone, words] = verdicts[verdict === 'healthy' && this.#workProblems > 0 ? 'degraded' : verdict]
+    const ofWork = this.#workProblems === undefined ? 'unread' : this.#workProblems > 0 ? 'degraded' : 'healthy'
+    const [tone, words] = verdicts[verdict === 'healthy' ? ofWork : verdict]
     const named = name !== undefined && name !== DEFAULT_NAME && typed(name)
     update(this.#state, named, badge(tone, words), readOnly && badge('plain', 'Read-only'))
     document.body.classList.toggle('read-only', readOnly)
+    if (verdict === 'healthy' && ofWork === 'unread') return
     const said = `${words}. ${leader === undefined ? 'No leader is known' : `${leader} leads`}.`
     if (this.#said !== undefined && this.#said !== said) announce(said)
     this.#said = said

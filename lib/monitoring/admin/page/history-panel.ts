@@ -1,10 +1,9 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
 import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.ts'
 import { presentValue, RETRY_MS, read } from './api.ts'
-import { showDialog } from './dialog.ts'
+import { showReplacingDialog, versionOf } from './dialog.ts'
 import { action, button, type Content, h, onAction, replace, update } from './dom.ts'
-import { differenceOf, linesOf } from './value-editor.ts'
-import { fromBase64, textOf } from './value-forms.ts'
+import { changesOf } from './value-editor.ts'
 import { badge, card, count, failureNote, soft, table, time, typed } from './widgets.ts'
 
 const [SHOWN_FIRST, SHOWN_MAX] = [10, 10_000]
@@ -106,18 +105,24 @@ export class HistoryPanel {
     title.focus()
   }
 
-  /** The change names the version that the difference was made against, so it overwrites no unseen value. */
   async #restore(index: number): Promise<void> {
     const [path, row] = [this.#path, this.#rows[index]!]
     const { version } = row.state!
-    const current = await presentValue(path)
-    const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
-    const content = [h('p', {}, `This ${effect}, with these changes.`), changesOf(current, await this.#valueAt(row))]
-    const seen = current && { version: `${current.version}`, mzxid: current.mzxid }
-    showDialog(`Go back to the value of version ${version}?`, content, {
+    const [present, earlier] = await Promise.all([presentValue(path), this.#valueAt(row)])
+    if (!this.element.isConnected) return
+    showReplacingDialog(present, {
+      path,
+      title: [`Go back to version ${version} of `, typed(path), '?'],
+      effect(current) {
+        const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
+        return [h('p', {}, `This ${effect}, with these changes.`), changesOf(current, earlier)]
+      },
       verb: 'Write this value',
       progress: 'Saving…',
-      change: () => ({ name: 'restore', parameters: { path, zxid: row.zxid, ...seen } }),
+      change: current => ({
+        name: 'restore',
+        parameters: { path, zxid: row.zxid, ...(current && versionOf(current)) },
+      }),
       outcome: () => `${path} has the value of version ${version} again.`,
       done: () => {
         replace(this.#compared)
@@ -125,13 +130,4 @@ export class HistoryPanel {
       },
     })
   }
-}
-
-/** As in the value's panel, decoded CBOR comes after text and before hex. */
-function changesOf(before: ValueView | undefined, after: ValueView): Content {
-  const [old, next] = [fromBase64(before?.base64 ?? null), fromBase64(after.base64)]
-  const [oldCbor, nextCbor] = [old.length === 0 ? '' : before?.cbor, next.length === 0 ? '' : after.cbor]
-  const isText = textOf(old) !== undefined && textOf(next) !== undefined
-  if (isText || oldCbor === undefined || nextCbor === undefined || oldCbor === nextCbor) return differenceOf(old, next)
-  return linesOf(oldCbor, nextCbor)
 }

@@ -6,6 +6,7 @@
 import type { InspectedWork } from '../../../model/messages/inspection.ts'
 import type { Failure } from './answers.ts'
 import { hasToken, keepToken, listen, takeTokenFromLink } from './api.ts'
+import { closeDialogs } from './dialog.ts'
 import { guardingClicks } from './dom.ts'
 import { electionsScreen } from './elections-screen.ts'
 import { Frame, showSignIn } from './frame.ts'
@@ -92,7 +93,8 @@ function connect(): void {
         const { failure } = view as { readonly failure?: Failure }
         around.showLiveness('Live')
         around.showFailure('live', undefined)
-        if (name === 'work') around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : 0)
+        if (name === 'work')
+          around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : undefined)
         if (name === 'work' && !screen.views.includes(name)) return
         const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
         around.showFailure(name, isShownByScreen ? undefined : failure)
@@ -129,7 +131,12 @@ function signOut(wasRefused: boolean): void {
   })
 }
 
-addEventListener('hashchange', navigate)
+addEventListener('hashchange', ({ oldURL, newURL }) => {
+  // A filter changes the URL a moment after the typing.
+  const placeOf = (url: string) => url.replace(/[?&](?:filter|offset)=[^&]*/g, '')
+  if (placeOf(oldURL) !== placeOf(newURL)) closeDialogs()
+  navigate()
+})
 document.addEventListener('visibilitychange', connect)
 setInterval(() => document.body.classList.contains('live') && refreshTimes(), 1000)
 document.addEventListener('keydown', event => {

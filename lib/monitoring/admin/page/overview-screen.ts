@@ -31,7 +31,7 @@ export function overviewScreen(): Screen {
   let work: InspectedWork | undefined
   const drawVerdict = (): void => {
     if (ensemble === undefined) return
-    const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work?.problems.total ?? 0), riskCard(ensemble))
+    const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work?.problems.total), riskCard(ensemble))
     update(
       verdict,
       cards,
@@ -49,7 +49,8 @@ export function overviewScreen(): Screen {
     },
     fail(name) {
       if (name !== 'work') return false
-      work = undefined
+      // A problem stays until a read shows that it is gone.
+      if (work?.problems.total === 0) work = undefined
       drawVerdict()
       // The verdict already says why the tree cannot be read.
       return ensemble === undefined || ensemble.verdict === 'down'
@@ -75,7 +76,8 @@ function verdictCard(tone: Tone, question: string, answer: string, detail: strin
   return h('section', { class: `card verdict ${tone}` }, content)
 }
 
-function stateCard({ verdict, leader, members, crashes }: EnsembleView, workProblems: number): Content {
+/** @param workProblems undefined while queues and schedules are not read. */
+function stateCard({ verdict, leader, members, crashes }: EnsembleView, workProblems: number | undefined): Content {
   if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
   const leads = leader === undefined ? '' : `${leader} leads. `
   const unhealthy = members.filter(({ problems }) => problems.length > 0)
@@ -91,6 +93,8 @@ function stateCard({ verdict, leader, members, crashes }: EnsembleView, workProb
       'Serving, but needs attention',
       `${leads}Member ${crash.id} has ended without a stop.`,
     )
+  if (workProblems === undefined)
+    return verdictCard('plain', 'Now', 'Serving', `${leads}Queues and schedules are not read yet.`)
   if (workProblems > 0) {
     const detail = `${leads}Queues and schedules have ${counted(workProblems, 'problem')}.`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', detail)

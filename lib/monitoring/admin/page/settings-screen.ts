@@ -1,7 +1,7 @@
 /** The instances that follow each path as settings, flags or a mirror, and what they make of it. */
 import type { ConsumerRow, SettingKey } from '../../../model/messages/consumers.ts'
 import type { Answers } from './answers.ts'
-import { showFirstValueDialog } from './dialog.ts'
+import { showFirstSettingsDialog } from './dialog.ts'
 import { action, type Content, h, onAction } from './dom.ts'
 import { listScreen } from './list-screen.ts'
 import type { Screen } from './route.ts'
@@ -18,7 +18,7 @@ const tones: Record<ConsumerRow['state'], Tone> = {
 
 export function settingsScreen(): Screen {
   const screen = listScreen('Settings', 'Filter by path, service or instance', { settings })
-  onAction(screen.element, { create: showFirstValueDialog })
+  onAction(screen.element, { create: showFirstSettingsDialog })
   return screen
 }
 

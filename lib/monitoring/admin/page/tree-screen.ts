@@ -1,18 +1,18 @@
 /** The tree at the left, and at the right the selected znode: its value, history, children, lock and stat. */
-import type { Failure, TreeView } from './answers.ts'
-import { read } from './api.ts'
+import type { Changed, Failure, TreeView } from './answers.ts'
+import { presentValue, read } from './api.ts'
 import { childrenPanel } from './children-panel.ts'
-import { showDialog, showFirstValueDialog, showNewZnodeDialog } from './dialog.ts'
+import { showFirstValueDialog, showNewChildDialog, showReplacingDialog, versionOf } from './dialog.ts'
 import { button, type Content, form, h, replace, update } from './dom.ts'
 import { HistoryPanel } from './history-panel.ts'
 import { clientOf } from './list-screen.ts'
 import { lockCard } from './recipe-screens.ts'
 import { hrefOf, type Screen } from './route.ts'
 import { TreeOutline } from './tree-outline.ts'
-import { ValuePanel } from './value-panel.ts'
+import { changesOf } from './value-editor.ts'
+import { discardDraft, ValuePanel } from './value-panel.ts'
 import {
   card,
-  childPath,
   counted,
   facts,
   failureNote,
@@ -20,6 +20,7 @@ import {
   parentPath,
   sessionLink,
   size,
+  soft,
   time,
   typed,
 } from './widgets.ts'
@@ -60,10 +61,10 @@ function znodePanels(path: string) {
   let shown: TreeView | undefined
   const [children, value, history] = [childrenPanel(path), ValuePanel.of(path), new HistoryPanel(path)]
   const [about, lock, alert] = [h('div', {}), h('div', {}), h('div', { role: 'alert' })]
-  const create = button('New child', () => showCreateDialog(path), { class: 'changes' })
-  const remove = button('Delete', () => shown && showDeleteDialog(shown), { class: 'danger changes' })
+  const create = button('New child', () => showNewChildDialog(path, goToChanged), { class: 'changes' })
+  const remove = button('Delete', () => shown && showDeleteDialog(shown, value), { class: 'danger changes' })
   const tools = h('div', { class: 'row push' }, create, remove)
-  const first = button('Set a first value', () => showFirstValueDialog(path), {
+  const first = button('Set a first value', () => showFirstValueDialog(path, goToChanged), {
     class: 'primary push changes',
     hidden: true,
   })
@@ -139,31 +140,34 @@ function statOf({ stat, acl, owner }: TreeView): Content {
 }
 
 const goTo = (path: string) => location.assign(hrefOf('tree', { path }))
+const goToChanged = ({ path }: Changed) => goTo(path)
 
-function showCreateDialog(parent: string): void {
-  // White space at either end of a name is invisible, and a slash would name a grandchild.
-  const rule = { pattern: '[^\\s\\/]([^\\/]*[^\\s\\/])?', title: 'A name has no slash, and no space at either end.' }
-  const name = h('input', { required: true, autocapitalize: 'off', spellcheck: 'false', ...rule })
-  const path = () => childPath(parent, name.value)
-  showNewZnodeDialog(
-    ['New child of ', typed(parent)],
-    h('label', {}, 'Name', name),
-    () => ({ path: path() }),
-    () => goTo(path()),
-  )
-}
-
-function showDeleteDialog({ path, stat: { version, mzxid, owner, numChildren } }: TreeView): void {
-  if (numChildren > 0) {
-    const why = `It has ${counted(numChildren, 'child', 'children')}. Delete those first, or run vivarium delete -r.`
-    return void showWarning('This znode cannot be deleted.', why)
-  }
-  const owned = owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
-  showDialog(['Delete ', typed(path), '?'], h('p', {}, `This deletes version ${version}.`, owned), {
+async function showDeleteDialog({ path, stat }: TreeView, panel: ValuePanel): Promise<void> {
+  const refuse = (why: Content) => showWarning('This znode cannot be deleted.', why)
+  if (stat.numChildren > 0)
+    return refuse(
+      `It has ${counted(stat.numChildren, 'child', 'children')}. Delete those first, or run vivarium delete -r.`,
+    )
+  const first = await presentValue(path).catch((failure: Failure) => failure)
+  if (!panel.element.isConnected) return
+  if (first !== undefined && 'code' in first) return refuse(first.message)
+  const owned = stat.owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
+  showReplacingDialog(first, {
+    path,
+    title: ['Delete ', typed(path), '?'],
+    shownMzxid: panel.shownMzxid ?? stat.mzxid,
+    effect: present => [
+      present && h('p', {}, `This deletes version ${present.version}.`, owned),
+      present?.base64 ? changesOf(present, undefined) : undefined,
+      panel.isEditing && soft('Your draft is discarded too.'),
+    ],
     verb: 'Delete it',
     progress: 'Deleting…',
-    change: () => ({ name: 'delete', parameters: { path, version: `${version}`, mzxid } }),
+    change: present => ({ name: 'delete', parameters: { path, ...versionOf(present ?? stat) } }),
     outcome: () => `Deleted ${path}.`,
-    done: () => goTo(parentPath(path)),
+    done() {
+      discardDraft(path)
+      goTo(parentPath(path))
+    },
   })
 }

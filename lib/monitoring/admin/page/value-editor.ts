@@ -10,7 +10,7 @@ import type { Failure, ValueView } from './answers.ts'
 import { type Change, presentValue } from './api.ts'
 import { button, type Content, h, replace } from './dom.ts'
 import { difference } from './line-difference.ts'
-import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.ts'
+import { type Draft, draftOf, type Form, formsOf, fromBase64, textOf, toBase64 } from './value-forms.ts'
 import { count, failureNote, note, parentPath, soft, typed } from './widgets.ts'
 import { Writer } from './writer.ts'
 
@@ -124,7 +124,7 @@ export class ValueEditor {
       change: () => change,
       outcome: () => `Saved ${path}.`,
       done: () => this.#events.ended(true),
-      conflict: () => this.#reviewPresent(),
+      conflict: () => this.#reviewPresent().then(() => true),
     })
     this.#offered.set(this.#writer, base64)
     void this.#writer.checkAhead()
@@ -142,8 +142,17 @@ export class ValueEditor {
   }
 }
 
+/** As in the value's panel, decoded CBOR comes after text and before hex. */
+export function changesOf(before: ValueView | undefined, after: ValueView | undefined): Content {
+  const [old, next] = [fromBase64(before?.base64 ?? null), fromBase64(after?.base64 ?? null)]
+  const [oldCbor, nextCbor] = [old.length === 0 ? '' : before?.cbor, next.length === 0 ? '' : after?.cbor]
+  const isText = textOf(old) !== undefined && textOf(next) !== undefined
+  if (isText || oldCbor === undefined || nextCbor === undefined || oldCbor === nextCbor) return differenceOf(old, next)
+  return linesOf(oldCbor, nextCbor)
+}
+
 /** In the wanted form if both values have it. Bytes that differ always show a difference. */
-export function differenceOf(before: Uint8Array, after: Uint8Array, wanted: Form = 'JSON'): Content {
+function differenceOf(before: Uint8Array, after: Uint8Array, wanted: Form = 'JSON'): Content {
   const forms = formsOf(before).filter(form => formsOf(after).includes(form))
   for (const form of forms.slice(Math.max(0, forms.indexOf(wanted)))) {
     const [old, next] = [draftOf(before, form).text, draftOf(after, form).text]
@@ -152,7 +161,7 @@ export function differenceOf(before: Uint8Array, after: Uint8Array, wanted: Form
   return soft('The values are the same.')
 }
 
-export function linesOf(before: string, after: string): Content {
+function linesOf(before: string, after: string): Content {
   const lines = difference(before, after)
   const drawn = lines.slice(0, LINES_SHOWN_MAX).map(({ kind, text }) => {
     if (kind === 'gap') return h('span', { class: 'soft' }, `  … ${text} unchanged`)

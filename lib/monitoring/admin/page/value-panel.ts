@@ -23,6 +23,10 @@ export function discardDrafts(): void {
   drafts.clear()
 }
 
+export function discardDraft(path: string): void {
+  drafts.delete(path)
+}
+
 export class ValuePanel {
   readonly element: HTMLElement
   readonly #path: string
@@ -53,6 +57,11 @@ export class ValuePanel {
 
   get isEditing(): boolean {
     return this.#editor !== undefined
+  }
+
+  /** That of the value which the panel shows, or with which the draft has begun. */
+  get shownMzxid(): string | undefined {
+    return this.#value?.mzxid
   }
 
   follow(mzxid: string): void {

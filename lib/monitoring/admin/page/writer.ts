@@ -5,6 +5,7 @@
  * - While a change is in flight, the controls around it are disabled, because nothing can call it back.
  * - A change without an answer is sent again under the same id, for which the server gives the first outcome.
  * - The operator learns which holds: the change is made, it is made but not stored yet, it is not made, or it may be.
+ * - After a conflict, the button takes only another change: one against the present state, or with other fields.
  * - A change that has done less than the operator has confirmed ends with a warning, and is never called a success.
  */
 import type { Verdict } from '../../../model/messages/consumers.ts'
@@ -14,10 +15,10 @@ import { button, type Content, h, replace } from './dom.ts'
 import { announce, count, failureNote, note, soft, typed } from './widgets.ts'
 
 const ATTEMPTS = 2
-const CONFLICTS = ['BAD_VERSION', 'NO_NODE', 'NODE_EXISTS']
+const CONFLICTS = ['BAD_VERSION', 'NO_NODE', 'NODE_EXISTS', 'AMBIGUOUS']
 
 export interface Write {
-  /** The label of the button. */
+  /** The label of the button. It is read again after a conflict and after each input. */
   readonly verb: string
   /** Such as "Saving…". */
   readonly progress: string
@@ -26,8 +27,8 @@ export interface Write {
   /** What a screen reader says after a success. With a `limit`, the rest of "5 of 5 …", such as "deleted". */
   outcome(changed: Changed): string
   done(changed: Changed): void
-  /** Shows what another client has done since the operator looked. By default a conflict is shown as any failure. */
-  conflict?(): Promise<void>
+  /** Offers another change, such as one that replaces the newer value. If it has none, the failure is shown. */
+  conflict?(failure: Failure): Promise<boolean>
 }
 
 export class Writer {
@@ -37,22 +38,28 @@ export class Writer {
   isBusy = false
   readonly #scope: HTMLElement
   readonly #write: Write
+  readonly #beforeDone: (() => void) | undefined
   readonly #anyway: HTMLButtonElement
-  /** The change that the instances have accepted or objected to, as JSON. */
+  /** The change that the instances have accepted or objected to, or that has met a conflict, as JSON. */
   #checked: { readonly change: string; readonly hasPassed: boolean } | undefined
   #hasSent = false
   /** The change that may have taken effect, as JSON, and its id. */
   #inDoubt: { readonly change: string; readonly id: string } | undefined
 
   /** @param scope contains the controls that must wait for the outcome. In a form, the button submits it. */
-  constructor(scope: HTMLElement, write: Write) {
+  constructor(scope: HTMLElement, write: Write, beforeDone?: () => void) {
     this.#scope = scope
+    this.#beforeDone = beforeDone
     this.#write = write
     const isForm = scope instanceof HTMLFormElement
-    this.button = isForm ? h('button', {}, write.verb) : button(write.verb, () => this.submit())
-    this.button.className = 'primary'
+    this.button = h('button', { class: 'primary' }, write.verb)
+    this.button.addEventListener('click', event => {
+      // By the second click of a double click, the button may stand for a version that the operator has not seen.
+      if (event.detail > 1) event.preventDefault()
+      else if (!isForm) void this.submit()
+    })
     // At the other end of the row, it gets no click that was meant for the first button.
-    this.#anyway = button(`${write.verb} anyway`, () => this.submit(true), { class: isForm ? 'first' : 'push' })
+    this.#anyway = button('', () => this.submit(true), { class: isForm ? 'first' : 'push' })
     if (isForm) scope.addEventListener('input', () => this.#forgetCheck())
   }
 
@@ -92,6 +99,7 @@ export class Writer {
       if (changed.warning !== undefined && (changed.count !== 0 || isRepeated)) await showUnstored(changed.warning)
       setBusy(false)
       replace(this.element)
+      this.#beforeDone?.()
       this.#write.done(changed)
       // An open dialog would hide it from screen readers.
       announce(outcome)
@@ -133,15 +141,29 @@ export class Writer {
 
   async #showFailure(change: Change, failure: Failure): Promise<void> {
     const show = (shown: Failure) => replace(this.element, h('div', { role: 'alert' }, failureNote(shown)))
-    const { conflict } = this.#write
     if (failure.verdict !== undefined) this.#showVerdict(change, failure.verdict)
-    else if (conflict !== undefined && CONFLICTS.includes(failure.code)) await conflict().catch(show)
-    else show(failure)
+    else if (!CONFLICTS.includes(failure.code)) show(failure)
+    else await this.#showConflict(change, failure, show).catch(show)
     if (failure.isInDoubt)
       this.element.append(note('warn', 'The change may have taken effect.', 'It is safe to try it again.'))
     else if (this.isInDoubt)
       this.element.append(note('warn', 'This attempt has changed nothing.', 'The one before may have taken effect.'))
     else if (failure.verdict === undefined) this.element.append(soft('The change is not made.'))
+  }
+
+  async #showConflict(change: Change, failure: Failure, show: (failure: Failure) => void): Promise<void> {
+    const hasOffer = await this.#write.conflict?.(failure)
+    this.#forgetCheck()
+    if (hasOffer) return replace(this.element)
+    show(failure)
+    this.#hold(change)
+  }
+
+  /** The button no longer sends this change. */
+  #hold(change: Change): void {
+    this.#checked = { change: JSON.stringify(change), hasPassed: false }
+    this.button.setAttribute('aria-disabled', 'true')
+    this.button.classList.remove('primary')
   }
 
   #showVerdict(change: Change, { refusals, unanswered, unused, warnings }: Verdict): void {
@@ -157,14 +179,15 @@ export class Writer {
     replace(this.element, content)
     this.#checked = { change: JSON.stringify(change), hasPassed }
     if (hasPassed) return
+    this.#anyway.textContent = `${this.#write.verb} anyway`
     this.button.parentElement?.append(this.#anyway)
-    this.button.setAttribute('aria-disabled', 'true')
-    this.button.classList.remove('primary')
+    this.#hold(change)
   }
 
   #forgetCheck(): void {
     this.#checked = undefined
     this.#anyway.remove()
+    this.button.textContent = this.#write.verb
     this.button.removeAttribute('aria-disabled')
     this.button.classList.add('primary')
   }
