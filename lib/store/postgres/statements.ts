@@ -22,15 +22,26 @@ const TIMELINE = `case when to_regprocedure('aurora_version()') is null
     greatest((pg_control_recovery()).min_recovery_end_timeline, (pg_control_checkpoint()).timeline_id)
   else extract(epoch from pg_postmaster_start_time())::text end`
 const KEY = 'fleet = $1 and name = $2'
-/** It holds for this transaction, whatever the server or the role has. */
-const IS_DURABLE = "set_config('synchronous_commit', 'on', true) = 'on'"
-export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${IS_DURABLE}
-  on conflict do nothing returning ${TIMELINE} as timeline`
+/**
+ * They hold for this transaction, whatever the server or the role has. The warning tells of a cancelled wait for the
+ * replica. A write that waits behind such a commit gives its process back before its call times out.
+ */
+const SETTINGS = `set_config('synchronous_commit', 'on', true) || set_config('client_min_messages', 'warning', true)
+  || set_config('lock_timeout', '4s', true) <> ''`
+/** It fails while the table lacks its key, as during a `pg_restore`. A second row would keep the key from returning. */
+const UNLESS_PRESENT = 'on conflict (fleet, name) do nothing'
+export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${SETTINGS}
+  ${UNLESS_PRESENT} returning ${TIMELINE} as timeline`
 export const UPDATE = `update vivarium.objects set version = $3, data = $4
-  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${IS_DURABLE}`
-export const DELETE = `delete from vivarium.objects where ${KEY} and ${IS_DURABLE}`
+  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS}`
+export const DELETE = `delete from vivarium.objects where ${KEY} and ${SETTINGS}`
 /** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
 const select = (columns: string) => `select pg_is_in_recovery()::text as replica, ${columns}
   from (select) as one left join vivarium.objects on ${KEY}`
 export const READ = select(`version, encode(data, 'base64') as data, ${TIMELINE} as timeline`)
 export const HAS = select('version')
+
+/** The other statements that begin with $1. One that waits for its client ends with its connection. */
+export const RUNNING = `select query, coalesce(wait_event_type || ' ' || wait_event, 'running') as reason
+  from pg_stat_activity where starts_with(query, $1) and state = 'active' and pid <> pg_backend_pid()
+  and wait_event_type is distinct from 'Client'`
