@@ -9,7 +9,8 @@ import { partName } from '../../store/backup-index.ts'
 import { beforeAppendix, concatenated, fromParts } from '../../store/backup-parts.ts'
 import type { EncryptedStore } from '../../store/encrypted-store.ts'
 import { type FoundFrames, findFrames, withoutGap } from '../../store/journal/frames.ts'
-import { layerOfFrame } from '../../store/journal/stored-journal.ts'
+import { framesOf } from '../../store/journal/journal-rows.ts'
+import { framesInRows, layerOfFrame } from '../../store/journal/stored-journal.ts'
 import type { Call } from '../command.ts'
 import { readLines } from '../input.ts'
 
@@ -29,7 +30,10 @@ export async function salvageLayers(
   const journals: FoundFrames[] = []
   for (const id of ids) {
     const { bytes, key } = (await objects.readInPlace(partName(id, 0), call.signal)) ?? {}
-    const found = key && findFrames(bytes!, key, ZERO)
+    const range = framesOf(id, ZERO)
+    // No object has the name at which the range begins.
+    const rows = objects.traits.rows && (await objects.readWithRows(range.after, range, call.signal)).rows
+    const found = rows?.length ? framesInRows(rows, key, ZERO) : key && findFrames(bytes!, key, ZERO)
     if (!found?.frames.length) continue
     journals.push(found)
     ids.delete(id)

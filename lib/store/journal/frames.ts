@@ -62,10 +62,10 @@ export function encodeFrame(frame: Frame, key: KeyObject): Buffer {
 }
 
 /** It searches all bytes, because later frames overwrite a part of earlier ones, and any frame may be damaged. */
-export function findFrames(journal: Buffer, key: KeyObject, from: Zxid): FoundFrames {
+export function findFrames(journal: Buffer, key: KeyObject, from: Zxid, start = FRAMES_AT): FoundFrames {
   const frames: Frame[] = []
   let reached = ZERO
-  for (let at = journal.indexOf(MAGIC, FRAMES_AT); at >= 0; at = journal.indexOf(MAGIC, at + 1)) {
+  for (let at = journal.indexOf(MAGIC, start); at >= 0; at = journal.indexOf(MAGIC, at + 1)) {
     const rest = journal.subarray(at)
     if (rest.length < HEAD_BYTES || rest.readUInt32BE(CRC_AT) !== checksum(rest)) continue
     const view = new DataView(rest.buffer, rest.byteOffset, HEAD_BYTES)

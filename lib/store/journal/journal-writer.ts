@@ -1,8 +1,24 @@
 /** Appends frames to a journal. They fill its two halves in turn, so the uploads can free one while the other fills. */
 import type { KeyObject } from 'node:crypto'
-import { ZERO } from '../../model/zxid.ts'
-import type { OpenObject } from '../store.ts'
+import { ZERO, type Zxid } from '../../model/zxid.ts'
+import type { BackupOrigin } from '../backup-index.ts'
 import { encodeFrame, FRAMES_AT, type Frame, frameBytes } from './frames.ts'
+
+export interface FrameWrite {
+  readonly bytes: Buffer
+  readonly zxid: Zxid
+  /** Its position in the journal. */
+  readonly at: number
+}
+
+/** Where the frames go: a file (stored-journal.ts), or rows (journal-rows.ts). */
+export interface FramePlace {
+  /** Resolves with whether the frame counts: it is durable, and follows `backup` or a later one of its ensemble. */
+  write(frame: FrameWrite, backup: BackupOrigin, signal: AbortSignal): Promise<boolean>
+  /** Call it after each upload. Resolves with false if a reader would find no further frame. */
+  review(signal: AbortSignal): Promise<boolean>
+  close(): Promise<void>
+}
 
 export class JournalWriter {
   readonly id: number
@@ -12,15 +28,15 @@ export class JournalWriter {
   last = ZERO
   /** The latest backup must have this zxid before the other half is used. */
   lastOfOtherHalf = ZERO
-  readonly #object: OpenObject
+  readonly #place: FramePlace
   readonly #key: KeyObject
   readonly #halfBytes: number
   #start = FRAMES_AT
   #at = FRAMES_AT
 
-  constructor(object: OpenObject, key: KeyObject, { id, bytes }: { readonly id: number; readonly bytes: number }) {
+  constructor(place: FramePlace, key: KeyObject, { id, bytes }: { readonly id: number; readonly bytes: number }) {
     this.id = id
-    this.#object = object
+    this.#place = place
     this.#key = key
     this.#halfBytes = Math.floor((bytes - FRAMES_AT) / 2)
     this.frameBytesMax = Math.floor(this.#halfBytes / 4)
@@ -36,19 +52,19 @@ export class JournalWriter {
     this.lastOfOtherHalf = this.last
   }
 
-  /** Resolves when the frame is durable. Call it one at a time, with growing zxids, and never after it has rejected. */
-  append(frame: Frame): Promise<void> {
+  /** As `FramePlace.write`. Call it one at a time, with growing zxids, and never after a frame that does not count. */
+  append(frame: Frame, backup: BackupOrigin, signal: AbortSignal): Promise<boolean> {
     const [bytes, at] = [encodeFrame(frame, this.#key), this.#at]
     this.last = frame.zxid
     this.#at += bytes.length
-    return this.#object.write(bytes, at)
+    return this.#place.write({ bytes, zxid: frame.zxid, at }, backup, signal)
   }
 
-  exists(): Promise<boolean> {
-    return this.#object.exists()
+  review(signal: AbortSignal): Promise<boolean> {
+    return this.#place.review(signal)
   }
 
   close(): Promise<void> {
-    return this.#object.close()
+    return this.#place.close()
   }
 }

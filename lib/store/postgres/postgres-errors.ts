@@ -14,8 +14,9 @@ const TO_USE =
   'grant select, insert, update, delete on vivarium.objects to ROLE. A client needs only select'
 const TO_REPAIR =
   'The table vivarium.objects lacks its primary key. A pg_restore that is running adds it at its end. Otherwise let ' +
-  'its owner run: delete from vivarium.objects a using vivarium.objects b where (a.fleet, a.name) = (b.fleet, b.name) ' +
-  'and (age(a.xmin), a.ctid) > (age(b.xmin), b.ctid); alter table vivarium.objects add primary key (fleet, name)'
+  'its owner run: delete from vivarium.objects a using vivarium.objects b ' +
+  'where (a.fleet, a.name) = (b.fleet, b.name) and (age(a.xmin), a.ctid) > (age(b.xmin), b.ctid); ' +
+  'alter table vivarium.objects add primary key (fleet, name)'
 
 export function hasState(error: unknown, state: string): boolean {
   return (error as { code?: unknown } | undefined)?.code === state

@@ -7,19 +7,30 @@
 import { randomUUID } from 'node:crypto'
 import { checkName } from '../object-name.ts'
 import type { PostgresResult } from '../optional-package.ts'
-import type { Store, StoredObject } from '../store.ts'
+import type { Guard, NameRange, Store, StoredObject, StoreTraits } from '../store.ts'
 import { POSTGRES_TRAITS } from '../store-url.ts'
 import { Connections } from './connections.ts'
 import { explain, hasState, NO_KEY, ROLLED_BACK, unlessNoTable } from './postgres-errors.ts'
-import { CREATE, DELETE, HAS, INSERT, READ, UPDATE } from './statements.ts'
+import { CREATE, DELETE, DELETE_ROWS, HAS, INSERT, INSERT_ROW, READ, READ_ROWS, UPDATE } from './statements.ts'
 
 const ATTEMPTS_MAX = 4
 
+type Columns = PostgresResult['rows'][number]
+
 export class PostgresStore implements Store {
   readonly maxBytes = 16 * 1024 * 1024
-  readonly traits = POSTGRES_TRAITS
+  readonly traits: StoreTraits = {
+    ...POSTGRES_TRAITS,
+    rows: {
+      insert: (name, data, guard, signal) => this.#guarded(INSERT_ROW, [name, bytesOf(data)], guard, signal),
+      read: (...given) => this.#readRows(...given),
+      delete: ({ after, until }, guard, signal) => this.#guarded(DELETE_ROWS, [after, until], guard, signal),
+    },
+  }
   readonly #fleet: string
   readonly #connections: Connections
+  /** By name, the row that this adapter has last updated. */
+  readonly #updated = new Map<string, Columns>()
 
   /** Throws BAD_OPTIONS. */
   constructor({ url, fleet }: { readonly url: string; readonly fleet: string }) {
@@ -28,32 +39,30 @@ export class PostgresStore implements Store {
   }
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
-    const row = await this.#find(READ, name, signal)
-    if (row === undefined) return undefined
-    return {
-      data: Buffer.from(row.data!, 'base64'),
-      version: `${row.version}@${row.timeline}`,
-      timeline: row.timeline!,
-    }
+    return objectIn(await this.#select(READ, [checkName(name)], signal))
   }
 
   async write(name: string, data: Uint8Array, expected: string | undefined, signal: AbortSignal) {
     const version = randomUUID()
-    const row = [this.#fleet, checkName(name), version, Buffer.from(data.buffer, data.byteOffset, data.length)]
+    const row = [this.#fleet, checkName(name), version, bytesOf(data)]
     if (expected === undefined) {
       const [created] = (await this.#insert(row, signal)).rows
       return created && `${version}@${created.timeline}`
     }
-    const result = await this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable)
-    return result?.rowCount === 1 ? version + expected.slice(expected.indexOf('@')) : undefined
+    const updated = onlyOne((await this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable))?.rows ?? [])
+    if (updated === undefined) return undefined
+    const written = version + expected.slice(expected.indexOf('@'))
+    this.#updated.set(name, { ...updated, version: written })
+    return written
   }
 
   async delete(name: string, signal: AbortSignal): Promise<void> {
+    this.#updated.delete(name)
     await this.#query(DELETE, [this.#fleet, checkName(name)], signal).catch(unlessNoTable)
   }
 
   async hasObject(name: string, signal: AbortSignal): Promise<boolean> {
-    return (await this.#find(HAS, name, signal)) !== undefined
+    return onlyOne(await this.#select(HAS, [checkName(name)], signal)) !== undefined
   }
 
   close(): Promise<void> {
@@ -67,11 +76,25 @@ export class PostgresStore implements Store {
     return this.#query(INSERT, row, signal)
   }
 
-  async #find(sql: string, name: string, signal: AbortSignal) {
-    const [row, second] =
-      (await this.#query(sql, [this.#fleet, checkName(name)], signal).catch(unlessNoTable))?.rows ?? []
-    if (second !== undefined) throw explain(Object.assign(new Error('it has several rows'), { code: NO_KEY }), sql)
-    return row?.version == null ? undefined : row
+  /** Resolves with false unless the guard is the row that this adapter has last updated. */
+  async #guarded(sql: string, values: unknown[], guard: Guard, signal: AbortSignal): Promise<boolean> {
+    const { ctid, xmin, version } = this.#updated.get(guard.name) ?? {}
+    if (version !== guard.version) return false
+    const result = await this.#query(sql, [this.#fleet, ...values, ctid, xmin, version], signal).catch(unlessNoTable)
+    return result?.rowCount === 1
+  }
+
+  async #readRows(name: string, { after, until }: NameRange, signal: AbortSignal) {
+    const all = await this.#select(READ_ROWS, [after, until, checkName(name)], signal)
+    const rows = all.flatMap(row =>
+      row.name === name ? [] : { name: row.name!, data: Buffer.from(row.data!, 'base64') },
+    )
+    return { object: objectIn(all.filter(row => row.name === name)), rows }
+  }
+
+  async #select(sql: string, values: unknown[], signal: AbortSignal): Promise<Columns[]> {
+    const result = await this.#query(sql, [this.#fleet, ...values], signal).catch(unlessNoTable)
+    return result?.rows.filter(({ version }) => version != null) ?? []
   }
 
   async #query(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
@@ -84,4 +107,21 @@ export class PostgresStore implements Store {
       }
     }
   }
+}
+
+function objectIn(rows: readonly Columns[]): StoredObject | undefined {
+  const { data, version, timeline } = onlyOne(rows) ?? {}
+  return version
+    ? { data: Buffer.from(data!, 'base64'), version: `${version}@${timeline}`, timeline: timeline! }
+    : undefined
+}
+
+/** Release 0.13 has inserted rows while the table had no key. */
+function onlyOne([row, second]: readonly Columns[]): Columns | undefined {
+  if (second !== undefined) throw explain(Object.assign(new Error('it has several rows'), { code: NO_KEY }), READ)
+  return row
+}
+
+function bytesOf(data: Uint8Array): Buffer {
+  return Buffer.from(data.buffer, data.byteOffset, data.length)
 }

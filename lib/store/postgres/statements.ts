@@ -1,4 +1,4 @@
-/** The SQL of the store. The parameters are the fleet, the name, the version, the data and the expected version. */
+/** The SQL of the store. For an object, the parameters are fleet, name, version, data and the expected version. */
 
 /**
  * `if not exists` would need the right to create even what exists. The loser of a race finds the table.
@@ -33,13 +33,33 @@ const UNLESS_PRESENT = 'on conflict (fleet, name) do nothing'
 export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${SETTINGS}
   ${UNLESS_PRESENT} returning ${TIMELINE} as timeline`
 export const UPDATE = `update vivarium.objects set version = $3, data = $4
-  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS}`
+  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS} returning ctid::text, xmin::text`
 export const DELETE = `delete from vivarium.objects where ${KEY} and ${SETTINGS}`
 /** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
-const select = (columns: string) => `select pg_is_in_recovery()::text as replica, ${columns}
-  from (select) as one left join vivarium.objects on ${KEY}`
+const select = (columns: string, rows = KEY) => `select pg_is_in_recovery()::text as replica, ${columns}
+  from (select) as one left join vivarium.objects on ${rows}`
 export const READ = select(`version, encode(data, 'base64') as data, ${TIMELINE} as timeline`)
 export const HAS = select('version')
+
+/** The rows of a journal. The parameters are the fleet, a name and its data or a range of names, and the guard. */
+const RANGE = 'name > $2 and name <= $3'
+/**
+ * The row that this process has last updated, on this timeline. By its key, the server would visit all its old
+ * versions while vacuum is held back. A restored dump has the same version, but another `xmin`, and may lack frames.
+ */
+const GUARD = `vivarium.objects
+  where ctid = $4::tid and xmin = $5::xid and version || '@' || ${TIMELINE} = $6 and ${SETTINGS}`
+/** `for key share` would let an update of the guard pass before this commit, and its writer would miss the row. */
+export const INSERT_ROW = `insert into vivarium.objects (fleet, name, version, data)
+  select $1, $2, '', $3 from ${GUARD} for share ${UNLESS_PRESENT}`
+export const DELETE_ROWS = `with guard as (select from ${GUARD}),
+  deleted as (delete from vivarium.objects where fleet = $1 and ${RANGE} and exists (select from guard))
+  select from guard`
+/** $4 is the name of the object. */
+export const READ_ROWS = `${select(
+  `name, version, encode(data, 'base64') as data, (select ${TIMELINE}) as timeline`,
+  `fleet = $1 and (name = $4 or ${RANGE})`,
+)} order by name`
 
 /** The other statements that begin with $1. One that waits for its client ends with its connection. */
 export const RUNNING = `select query, coalesce(wait_event_type || ' ' || wait_event, 'running') as reason

@@ -2,10 +2,12 @@
  * PostgreSQL and PgBouncer on loopback, with a replica on demand. `.ci/install postgres` gets both.
  * `PG_BIN` names the folder with the programs of another release.
  */
+import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { chownSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { freePorts } from '../../support/free-ports.ts'
@@ -29,6 +31,10 @@ export interface Place {
   readonly database?: string
   readonly at?: 'primary' | 'replica' | 'pooler'
   readonly fleet?: string
+}
+
+export interface Session extends AsyncDisposable {
+  sql(text: string, values?: unknown[]): Promise<Record<string, unknown>[]>
 }
 
 export class PostgresServer {
@@ -80,6 +86,45 @@ export class PostgresServer {
     return (await this.#run('psql', ...this.#asAdmin, '-d', database, '-Atc', text)).trim()
   }
 
+  /** Of the superuser, for locks and transactions. */
+  async session(): Promise<Session> {
+    const { Client } = createRequire(import.meta.url)('pg')
+    const client = new Client({ host: this.folder, port: this.#ports.primary, user: 'admin', database: 'shop' })
+    await client.on('error', () => {}).connect()
+    return {
+      sql: async (text, values) => (await client.query(text, values)).rows,
+      [Symbol.asyncDispose]: () => client.end(),
+    }
+  }
+
+  /** Resolves when so many processes of the role `app` wait for this event, or for one of this type. */
+  async waiting(event: string, count = 1): Promise<void> {
+    const waits = `usename = 'app' and '${event}' in (wait_event, wait_event_type)`
+    await eventually(async () =>
+      assert.equal(await this.sql(`select count(*) from pg_stat_activity where ${waits}`), `${count}`),
+    )
+  }
+
+  /** Commits wait for a synchronous replica that never comes, until the result is disposed. */
+  async loseReplica(): Promise<AsyncDisposable> {
+    const set = async (names: string) => {
+      await this.sql(`alter system set synchronous_standby_names = '${names}'`)
+      await this.sql('select pg_reload_conf()')
+      await eventually(async () => assert.equal(await this.sql('show synchronous_standby_names'), names))
+      // The checkpointer tells the other processes, and reads the setting before this request.
+      await this.sql('checkpoint')
+    }
+    await set('replica')
+    return { [Symbol.asyncDispose]: () => set('') }
+  }
+
+  /** Dumps the database `shop`. Resolves with a function that runs `pg_restore` on it. */
+  async save(): Promise<(...options: string[]) => Promise<unknown>> {
+    const file = randomUUID()
+    await this.#run('pg_dump', ...this.#asAdmin, '-Fc', '-f', file, 'shop')
+    return (...options) => this.#run('pg_restore', ...this.#asAdmin, ...options, '-d', 'shop', file)
+  }
+
   /** The database `shop`, as statements. */
   dump(): Promise<string> {
     return this.#run('pg_dump', ...this.#asAdmin, 'shop')
@@ -102,11 +147,16 @@ export class PostgresServer {
     await this.#answers('primary')
   }
 
+  /** The ids of the primary's children, also of those that no view shows yet. */
+  processes(): string[] {
+    const { pid } = this.#primary!
+    return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
+  }
+
   /** Stops or continues all processes of the primary. Each is in a process group of its own. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    const { pid } = this.#primary!
-    process.kill(pid!, signal)
-    for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []) {
+    process.kill(this.#primary!.pid!, signal)
+    for (const child of this.processes()) {
       try {
         process.kill(Number(child), signal)
       } catch (error) {

@@ -76,7 +76,7 @@ describe('EncryptedStore', () => {
   })
 
   it('tells a later format from damage', async () => {
-    await change(raw, 'record', bytes => withChecksum(bytes.fill(4, 4, 5)))
+    await change(raw, 'record', bytes => withChecksum(bytes.fill(5, 4, 5)))
     await refused(encrypted(raw).read('record', signal), 'DATA_TOO_NEW')
   })
 

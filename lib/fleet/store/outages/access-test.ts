@@ -3,6 +3,7 @@
  * objects, only large ones or only one name, so a read would not tell.
  */
 import type { Clock } from '../../../platform/clock.ts'
+import { INDEX } from '../../../store/backup-index.ts'
 import type { Store } from '../../../store/store.ts'
 import { callStore } from '../../../store/store-call.ts'
 
@@ -10,7 +11,6 @@ import { callStore } from '../../../store/store-call.ts'
 const PART = 'backup-test'
 /** As large as the largest part. */
 const BYTES_MAX = 2 * 1024 * 1024
-const INDEX = 'backup'
 
 /** Rejects with STORE_FAILED or ABORTED. A write that loses its compare-and-set has reached the store too. */
 export async function testStore(

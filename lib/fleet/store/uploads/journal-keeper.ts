@@ -1,25 +1,27 @@
 /**
- * The leader's journal (store/journal/). It confirms a group by one write in place, and the regular uploads free it.
+ * The leader's journal (store/journal/). It confirms a group by one write, and the regular uploads free it.
  * Whenever it cannot take a group, an upload does. It serves one epoch, as its uploader does.
- * - A frame counts only if, after its write, the index names this journal and a backup of this ensemble.
+ * - A frame counts only if, at or after its write, the index names this journal and a backup of this ensemble.
  * - It leaves the room of a small or nearly full store to the backups.
- * - A release refuses an index that names a journal which it cannot read. So there is none beside such a member.
+ * - Release 0.13 refuses an index that names a journal in rows. So there is none beside such a member.
  */
 import { entriesIn } from '../../../host/links/known-members.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
 import { later, ZERO, type Zxid } from '../../../model/zxid.ts'
 import { queueMicrotask } from '../../../platform/timers.ts'
+import { backOff } from '../../../platform/waits.ts'
 import type { Frame } from '../../../store/journal/frames.ts'
 import type { JournalWriter } from '../../../store/journal/journal-writer.ts'
 import type { JournalOwner } from '../../../store/journal/stored-journal.ts'
 import { callStore } from '../../../store/store-call.ts'
-import { readsJournal } from '../record.ts'
+import { readsRows } from '../record.ts'
 import type { StoreContext } from '../store-task.ts'
 import type { Uploader } from './uploader.ts'
 
 /** After a write has taken this long, uploads go on beside it. */
 const OVERDUE_MS = 1000
-const REOPEN_MS = 60_000
+/** After a failure. A journal in rows costs little to open, and fails with each broken connection. */
+const REOPEN_MS = { rows: 2000, max: 60_000 }
 /** The free space that it leaves, beside that for two more backups, in its own sizes. */
 const SPARE = { toOpen: 4, toKeep: 2 }
 
@@ -48,6 +50,8 @@ export class JournalKeeper {
   #isWanted = false
   #isClosed = false
   #opensAt = Number.NEGATIVE_INFINITY
+  /** Since a review has last found the journal sound. */
+  #failures = 0
 
   constructor(context: StoreContext, uploader: Uploader, events: JournalEvents) {
     this.#context = context
@@ -74,8 +78,8 @@ export class JournalKeeper {
 
   /** Call it on a serving leader, after each upload. It opens, replaces or drops the journal, beside later uploads. */
   review(signal: AbortSignal): void {
-    const { inPlace } = this.#context.store.objects.traits
-    if (inPlace === undefined && this.#context.store.backups.journal.id === undefined) return
+    const { inPlace, rows } = this.#context.store.objects.traits
+    if (inPlace === undefined && rows === undefined && this.#context.store.backups.journal.id === undefined) return
     this.#reviewing ??= this.#review(signal)
       .catch(error => (signal.aborted ? undefined : this.#failed(error)))
       .finally(() => {
@@ -83,12 +87,13 @@ export class JournalKeeper {
       })
   }
 
-  /** Call it on the last voter, after its last upload. The store then opens without the journal. */
+  /** Call it on the last voter, after its last upload. Release 0.13 can then open the store. */
   async drop(signal: AbortSignal): Promise<void> {
     const { journal } = this.#context.store.backups
     this.close()
     await this.#reviewing
-    if (journal.id !== undefined) await journal.drop(this.#owner, signal)
+    // The stop may have interrupted an earlier drop.
+    await (journal.id === undefined ? journal.deleteFormerFrames(signal) : journal.drop(this.#owner, signal))
   }
 
   close(): void {
@@ -104,7 +109,8 @@ export class JournalKeeper {
     const isCurrent = writer !== undefined && journal.id === writer.id && objects.secretsId === this.#secretsId
     // The stop of the last voter waits for this review, so each call in it needs a limit.
     const limits = { clock: options.clock, signal }
-    const isSound = isCurrent && (await callStore('look for the journal', limits, () => writer.exists()))
+    const isSound = isCurrent && (await callStore('look for the journal', limits, limit => writer.review(limit)))
+    if (isSound) this.#failures = 0
     if (!mayHave || !isSound) this.#closeWriter()
     if (this.#writer !== undefined || this.#isClosed) return
     if (!this.#uploader.has(this.#floor)) return writer && this.#events.needsUpload()
@@ -120,12 +126,14 @@ export class JournalKeeper {
 
   get #allRead(): boolean {
     const { list, appliedList } = this.#context.host.core.status
-    return entriesIn(list, appliedList).every(readsJournal)
+    return this.#context.store.objects.traits.rows === undefined || entriesIn(list, appliedList).every(readsRows)
   }
 
   async #hasRoom(signal: AbortSignal): Promise<boolean> {
     const { backups, objects } = this.#context.store
-    if (objects.traits.inPlace === undefined || backups.isShortOfRoom) return false
+    if (backups.isShortOfRoom) return false
+    // A database does not tell its free space.
+    if (objects.traits.inPlace === undefined) return objects.traits.rows !== undefined
     const spare = (this.#writer ? SPARE.toKeep : SPARE.toOpen) * backups.journal.bytes
     return (await objects.freeBytes(signal)) >= spare + 2 * (this.#uploader.latest?.bytes ?? 0)
   }
@@ -144,14 +152,13 @@ export class JournalKeeper {
 
   /** Resolves with the zxid of the frame, or with undefined if it takes an upload. */
   async #store(writer: JournalWriter): Promise<Zxid | undefined> {
-    const { host, store, signal } = this.#context
+    const { host, signal } = this.#context
     const { role, serving } = host.core.status
     if (role !== 'leading' || !serving) return undefined
     const backup = this.#uploader.latest
     const frame = await this.#uploader.frameAfter(writer.last, writer.frameBytesMax)
     if (frame === undefined || writer !== this.#writer || !this.#makeRoom(writer, frame)) return undefined
-    await writer.append(frame)
-    if (await store.backups.journal.isNamed(writer.id, backup!, signal)) return frame.zxid
+    if (await writer.append(frame, backup!, signal)) return frame.zxid
     if (writer === this.#writer) this.#closeWriter()
     return undefined
   }
@@ -165,11 +172,12 @@ export class JournalKeeper {
   }
 
   #failed(error: unknown, writer = this.#writer): undefined {
-    const { host, options, signal } = this.#context
+    const { host, options, signal, store } = this.#context
     if (error instanceof InvariantViolation) host.fail('INTERNAL', error.message)
     if (writer !== this.#writer) return
     this.#closeWriter()
-    this.#opensAt = options.clock.now() + REOPEN_MS
+    const firstMs = store.objects.traits.rows ? REOPEN_MS.rows : REOPEN_MS.max
+    this.#opensAt = options.clock.now() + backOff(this.#failures++, firstMs, REOPEN_MS.max)
     if (!signal.aborted) host.logger.info('the store takes no journal, so writes wait for uploads', { error })
   }
 

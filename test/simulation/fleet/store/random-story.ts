@@ -99,6 +99,7 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
       ...setting,
       durable: !isOneService && new SeededRandom(seed, 'durable').withProbability(0.7),
       hasJournal: !isOneService && setting.proof === 'locks',
+      hasRows: !isOneService && setting.storeLeaseMs !== undefined,
       ...(!isOneService && servicesOf(seed)),
       ...(!isOneService && differentOptionsOf(seed, setting)),
       ...(!isOneService && setting.proof !== 'locks' && nodesOf(seed)),

@@ -10,6 +10,8 @@ export interface Setting extends PlatformSetting {
   readonly hasDisks: boolean
   /** The store takes writes in place, as a directory does. */
   readonly hasJournal?: boolean
+  /** The store has a timeline, and takes a journal in rows, as PostgreSQL does. */
+  readonly hasRows?: boolean
   /** False gives the instances `VIVARIUM_DURABLE=0`. @default true */
   readonly durable?: boolean
   /** The instances choose their addresses, and notice if one is gone. */

@@ -3,7 +3,16 @@
  * A call travels to the store, takes effect there, and its answer travels back. Either way may take any time.
  */
 import type { OwnLock } from '../../../../lib/store/process-locks.ts'
-import type { InPlaceWrites, ProcessState, Store, StoredObject } from '../../../../lib/store/store.ts'
+import type {
+  Guard,
+  InPlaceWrites,
+  NameRange,
+  ProcessState,
+  Row,
+  RowWrites,
+  Store,
+  StoredObject,
+} from '../../../../lib/store/store.ts'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
 import type { Timeline } from '../../../../lib/testing/virtual/timeline.ts'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.ts'
@@ -37,6 +46,7 @@ export type StoreFault = (call: Call, usual: Fate, random: SeededRandom) => Fate
 
 export const NEVER = Number.POSITIVE_INFINITY
 export const RECORD = 'record'
+export const isRow = ({ name }: Pick<Call, 'name'>) => name.startsWith('frame-')
 export const isRecordWrite = ({ kind, name }: Call) => kind === 'write' && name === RECORD
 
 export const REPORTED_AFTER_MS = 1000
@@ -85,6 +95,12 @@ interface StoreOptions {
   readonly proof: Proof
   readonly storeMs: number
   readonly hasJournal?: boolean
+  readonly hasRows?: boolean
+}
+
+export function rowsIn(objects: ReadonlyMap<string, StoredObject>, { after, until }: NameRange): Row[] {
+  const names = [...objects.keys()].filter(name => name > after && name <= until)
+  return names.sort().map(name => ({ name, data: objects.get(name)!.data }))
 }
 
 export class VirtualStore {
@@ -117,6 +133,7 @@ export class VirtualStore {
     this.#random = random
     this.#options = options
     this.#note = note
+    if (options.hasRows) this.timeline = 'first'
   }
 
   /** The adapter for the next peer of the machine. @param process the one that has the peer's thread */
@@ -138,7 +155,37 @@ export class VirtualStore {
       delete: name => call('delete', name, () => void this.objects.delete(name)),
       hasObject: name => call('read', name, () => this.objects.has(name)),
       processes: this.#options.proof === 'none' ? undefined : processes,
-      traits: this.#options.hasJournal ? { inPlace: this.#inPlace(machine) } : {},
+      traits: {
+        ...(this.#options.hasJournal && { inPlace: this.#inPlace(machine) }),
+        ...(this.#options.hasRows && { rows: this.#rows(machine), isUnmetered: true }),
+      },
+    }
+  }
+
+  /** Whether a row's insert or delete takes effect. */
+  obeys({ name, version }: Guard): boolean {
+    return this.objects.get(name)?.version === version
+  }
+
+  #rows(machine: VirtualPeer): RowWrites {
+    return {
+      insert: (name, data, guard) =>
+        this.#call({ machine, kind: 'write', name }, () => {
+          if (!this.obeys(guard) || this.objects.has(name)) return false
+          this.objects.set(name, { data, version: '' })
+          return true
+        }),
+      read: (name, range) =>
+        this.#call({ machine, kind: 'read', name }, () => ({
+          object: this.#read(name),
+          rows: rowsIn(this.objects, range),
+        })),
+      delete: (range, guard) =>
+        this.#call({ machine, kind: 'delete', name: range.until }, () => {
+          if (!this.obeys(guard)) return false
+          for (const { name } of rowsIn(this.objects, range)) this.objects.delete(name)
+          return true
+        }),
     }
   }
 

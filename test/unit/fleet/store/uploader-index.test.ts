@@ -10,7 +10,10 @@ import { signal } from '../../store/stores.ts'
 /** An uploader that has read indexes with these zxid counters, in this order. */
 async function afterReading(...counters: number[]): Promise<Uploader> {
   const core = { replica: Replica.empty(), status: { epoch: 1, appliedList: bootstrapIdField('abc') } }
-  const store = { intactBackup: async () => ({ zxid: zxid(1, counters.shift()!), bootstrapId: 'abc', uploads: [{}] }) }
+  const store = {
+    backups: {},
+    intactBackup: async () => ({ zxid: zxid(1, counters.shift()!), bootstrapId: 'abc', uploads: [{}] }),
+  }
   const uploader = new Uploader(
     { host: { core }, store } as unknown as StoreContext,
     new ChangedPaths(core.replica, () => {}),

@@ -7,14 +7,13 @@ import { storeFaults } from '../virtual-store.ts'
 
 const { TEST_SEED = '1', TEST_RUNS = '2' } = process.env
 const seeds = Array.from({ length: Number(TEST_RUNS) }, (_, at) => Number(TEST_SEED) + at)
-const setting = { proof: 'none', storeLeaseMs: 20_000 } as const
+const setting = { proof: 'none', storeLeaseMs: 20_000, hasRows: true } as const
 
 const storesAgain: Story = {
   name: 'A20: a running fleet stores again what a promoted replica lacks',
   setting,
   async play(fleet) {
     const random = new SeededRandom(fleet.setting.seed, 'failover')
-    fleet.store.timeline = 'first'
     await fleet.begin(random.pick([1, 3]))
     const promote = fleet.store.replicate()
     // Large values make uploads of their own, whose parts the replica lacks too.
@@ -47,7 +46,6 @@ const partsZones: Story = {
   async play(fleet) {
     const random = new SeededRandom(fleet.setting.seed, 'failover')
     checkOnlyHolders(fleet)
-    fleet.store.timeline = 'first'
     const all = [...(await fleet.begin(random.pick([2, 2, 3]))), fleet.prepare(), fleet.prepare()]
     const atReplica = all.filter((_, at) => at % 2 === fleet.setting.seed % 2)
     const promote = fleet.store.replicate()

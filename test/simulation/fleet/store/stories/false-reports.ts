@@ -66,15 +66,17 @@ async function cutOffSurvivor(fleet: StoredFleet): Promise<[survivor: Instance, 
   return [survivor!, former]
 }
 
-const inBothStores = (name: string, play: Story['play']) =>
-  [false, true].map<Story>(hasJournal => ({
-    name: `A20: after a false report, ${name}${hasJournal ? ', with a journal' : ''}`,
-    setting: { hasJournal, storeMs: 4 },
+const STORES = { '': {}, ', with a journal': { hasJournal: true }, ', with rows': { hasRows: true } }
+
+const inEachStore = (name: string, play: Story['play']) =>
+  Object.entries(STORES).map<Story>(([kind, setting]) => ({
+    name: `A20: after a false report, ${name}${kind}`,
+    setting: { ...setting, storeMs: 4 },
     play,
   }))
 
 export const falseReports: Story[] = [
-  ...inBothStores('a restore has every confirmed write', async fleet => {
+  ...inEachStore('a restore has every confirmed write', async fleet => {
     const [former] = await fleet.begin(1)
     const successor = fleet.prepare()
     fleet.cutOff(former!)
@@ -83,13 +85,13 @@ export const falseReports: Story[] = [
     successor.start()
     await replace(fleet, [former!])
   }),
-  ...inBothStores('a survivor gives way to every confirmed write', async fleet => {
+  ...inEachStore('a survivor gives way to every confirmed write', async fleet => {
     const [survivor, former] = await cutOffSurvivor(fleet)
     writeFromTheRecordOn(fleet, survivor, former[0]!)
     reportFalsely(fleet, former)
     await replace(fleet, former)
   }),
-  ...inBothStores('a leader confirms nothing beside the restored fleet', async fleet => {
+  ...inEachStore('a leader confirms nothing beside the restored fleet', async fleet => {
     const [former] = await fleet.begin(1)
     fleet.application.isIdle = true
     await fleet.pass(2 * BACKUP_MS)
@@ -100,7 +102,7 @@ export const falseReports: Story[] = [
     await writeBesideSuccessor(fleet, successor, former!)
     await end(fleet, [former!])
   }),
-  ...inBothStores('a leader confirms nothing beside the survivor', async fleet => {
+  ...inEachStore('a leader confirms nothing beside the survivor', async fleet => {
     const [survivor, former] = await cutOffSurvivor(fleet)
     reportFalsely(fleet, former)
     await writeBesideSuccessor(fleet, survivor, former[0]!)

@@ -1,6 +1,8 @@
 import type { Story } from '../store-run.ts'
 import { backups } from './backups.ts'
 import { crashes } from './crashes.ts'
+import { journalRows } from './database/journal-rows.ts'
+import { replicaWaits } from './database/replica-waits.ts'
 import { endedProcesses } from './ended-processes.ts'
 import { failingStore } from './failing-store.ts'
 import { falseReports } from './false-reports.ts'
@@ -23,6 +25,8 @@ export const stories = [
   ...endedProcesses,
   ...falseReports,
   ...journal,
+  ...journalRows,
+  ...replicaWaits,
 ]
 
 /** Variants of other stories, and those with many members or minutes. They run in the lane `long`. */
