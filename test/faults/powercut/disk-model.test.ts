@@ -35,6 +35,11 @@ function found(
 }
 
 describe('disk that loses its power', () => {
+  it('keeps a write with O_DSYNC once it has returned', () => {
+    const operations = recorded({ ...open('/a', 3), syncsWrites: true }, open('', 4), sync(4), write(3, 'one'))
+    expect([3.25, 99].map(place => found(operations, place, 'posix', 'none'))).to.deep.equal([['a='], ['a=one']])
+  })
+
   it('keeps what was synced, of a file whose directory was synced', () => {
     const operations = recorded(open('/a', 3), write(3, 'one'), sync(3), open('', 4), sync(4), write(3, 'two'))
     expect(found(operations, 99, 'posix', 'none')).to.deep.equal(['a=one'])

@@ -1,7 +1,7 @@
 /**
  * A file system that loses its power. It derives from recorded operations what the disk may hold after a cut.
- * - Data written before a completed fsync or fdatasync of its file is kept. Of later data, any part may be found:
- *   nothing, all, a prefix or a subset, with torn writes.
+ * - Data written before a completed fsync or fdatasync of its file is kept, and so is a completed write with
+ *   O_DSYNC. Of later data, any part may be found: nothing, all, a prefix or a subset, with torn writes.
  * - Names (create, rename, unlink) are kept if their directory was synced after them. Later ones depend on `NameMode`.
  *
  * Sources: IEEE Std 1003.1 fsync; Pillai and others, "All file systems are not created equal" (OSDI 2014).
@@ -26,7 +26,10 @@ interface Span {
   readonly begin: number
   readonly end: number
 }
-type Change = Span & ({ readonly data: Buffer; readonly offset: number } | { readonly size: number })
+type Change = Span & { readonly syncsItself?: boolean | undefined } & (
+    | { readonly data: Buffer; readonly offset: number }
+    | { readonly size: number }
+  )
 
 class Inode {
   readonly directory: boolean
@@ -130,7 +133,7 @@ export class DiskModel {
   }
 
   #replay(operations: readonly Operation[]): void {
-    const open = new Map<number, { inode: Inode; offset: number }>()
+    const open = new Map<number, { inode: Inode; offset: number; syncsItself: boolean | undefined }>()
     for (const operation of operations) {
       const { kind, begin, end } = operation
       const span = { begin, end }
@@ -140,13 +143,13 @@ export class DiskModel {
           if (!operation.create) throw new Error(`${operation.path} was opened, but is not known`)
           inode = this.#make(operation.path, false, span)
         } else if (operation.truncate) inode.changes.push({ ...span, size: 0 })
-        open.set(operation.fd, { inode, offset: 0 })
+        open.set(operation.fd, { inode, offset: 0, syncsItself: operation.syncsWrites })
       } else if (kind === 'close') open.delete(operation.fd)
       else if (kind === 'write') {
         const file = open.get(operation.fd)
         if (file === undefined) continue
         const offset = operation.offset ?? file.offset
-        file.inode.changes.push({ ...span, offset, data: operation.data })
+        file.inode.changes.push({ ...span, offset, data: operation.data, syncsItself: file.syncsItself })
         if (operation.offset === undefined) file.offset = offset + operation.data.length
       } else if (kind === 'sync') open.get(operation.fd)?.inode.syncs.push(span)
       else if (kind === 'truncate') open.get(operation.fd)?.inode.changes.push({ ...span, size: operation.size })
@@ -228,7 +231,7 @@ function whole(
 function contentAt(inode: Inode, place: number, mode: DataMode, random: FaultRandom): Buffer {
   const begun = inode.changes.filter(({ begin }) => begin < place)
   const synced = Math.max(-1, ...inode.syncs.filter(({ end }) => end < place).map(({ begin }) => begin))
-  const certain = (change: Change) => change.end < 0 || change.end < synced
+  const certain = (change: Change) => change.end < 0 || change.end < (change.syncsItself ? place : synced)
   let content = Buffer.alloc(0)
   const apply = (change: Change) => {
     if ('size' in change) {

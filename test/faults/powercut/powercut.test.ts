@@ -1,4 +1,5 @@
 import { expect } from 'chai'
+import { cutFileStore } from './file-store-run.ts'
 import { runPowerCutTest } from './powercut-run.ts'
 import { cannotRecord } from './trace.ts'
 
@@ -24,6 +25,18 @@ describe('power cut', () => {
     expect(cuts).to.equal(30)
     expect(acknowledged).to.be.greaterThan(100)
     expect(compactions).to.be.greaterThan(0)
+  })
+
+  it('A20: a store in a directory loses no acknowledged write, at 40 places', async function () {
+    this.timeout(120_000)
+    const { violations, acknowledged, frames } = await cutFileStore({ cuts: 40, seed: 3 })
+    expect([violations, acknowledged]).to.deep.equal([[], 150])
+    expect(frames).to.be.at.least(50)
+  })
+
+  it('shows a journal that does not sync @mutant', async function () {
+    this.timeout(120_000)
+    expect((await cutFileStore({ cuts: 40, seed: 3, ignoresDsync: true })).violations).not.to.deep.equal([])
   })
 
   it('shows a compaction that does not sync the name of its write-ahead file @mutant', async function () {

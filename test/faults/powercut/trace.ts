@@ -17,6 +17,8 @@ export type Operation = { readonly begin: number; readonly end: number } & (
       readonly fd: number
       readonly create: boolean
       readonly truncate: boolean
+      /** With O_DSYNC or O_SYNC. */
+      readonly syncsWrites?: boolean
     }
   | { readonly kind: 'close'; readonly fd: number }
   /** Without an offset, the write begins where the last one ended. */
@@ -159,7 +161,15 @@ class TraceReader {
         if (flags.includes('O_APPEND')) throw new Error(`${path} opened with O_APPEND`)
         this.#fds.add(result)
         const [create, truncate] = [flags.includes('O_CREAT'), flags.includes('O_TRUNC')]
-        this.#found.push({ ...place, kind: 'open', path, fd: result, create, truncate })
+        this.#found.push({
+          ...place,
+          kind: 'open',
+          path,
+          fd: result,
+          create,
+          truncate,
+          syncsWrites: /O_D?SYNC/.test(flags),
+        })
         return
       }
       case 'close':
