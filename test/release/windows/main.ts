@@ -2,17 +2,17 @@
  * npm run suite -- windows [--node 22.23.3] [--grep PATTERN]
  *
  * Runs suite.ts with the Windows build of Node.js: under Wine, or directly on Windows.
- * - The suite is compiled first, because tsx needs a binary of esbuild for the system that it runs on.
+ * - The suite is compiled first, for the older Node.js of Wine. That also gets older-node.cjs as a preload.
  * - Under Wine the package, its dependencies and all data lie below C:\Jürgen.
  */
 import { spawnSync } from 'node:child_process'
-import { cpSync, readFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 import { root } from '../../support/built.ts'
 import { binaryOf } from '../node-versions/install.ts'
-import { Wine } from './wine.ts'
+import { PRELOAD, Wine } from './wine.ts'
 
 /** Two levels below the root, as test/support/built.ts expects of itself. */
 const COMPILED = 'dist/windows'
@@ -45,6 +45,10 @@ if (process.platform === 'win32') {
   const home = join(wine.driveC, 'Jürgen', 'my app')
   for (const name of ['package.json', 'dist', 'examples/config', 'test/release/golden', ...packagesToRun()])
     cpSync(join(root, name), join(home, name), { recursive: true })
+  cpSync(join(import.meta.dirname, PRELOAD), join(wine.driveC, PRELOAD))
+  // The thread of a peer runs no preloads.
+  const worker = join(home, 'dist/lib/worker-main.js')
+  writeFileSync(worker, `import 'file:///C:/${PRELOAD}'\n${readFileSync(worker, 'utf8')}`)
   console.log(`Node.js ${values.node} for Windows, under Wine`)
   process.exitCode = await wine.run(node, args, home)
 }

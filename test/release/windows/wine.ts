@@ -6,6 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { temporaryFolder } from '../../support/temporary-folders.ts'
 
+/** Each Node.js loads this file from the top of drive C. */
+export const PRELOAD = 'older-node.cjs'
+
 export class Wine {
   readonly #folder = temporaryFolder()
   readonly driveC = join(this.#folder, 'prefix', 'drive_c')
@@ -17,7 +20,7 @@ export class Wine {
     // Without the mount manager, `stat` is three times as fast.
     WINEDLLOVERRIDES: 'mscoree,mshtml,winemenubuilder.exe,winedbg.exe,mountmgr.sys=',
     // Resolving the real path of each module would take most of the time of a start.
-    NODE_OPTIONS: '--preserve-symlinks',
+    NODE_OPTIONS: `--preserve-symlinks --require C:/${PRELOAD}`,
     // Wine takes the encoding of file names from the locale.
     LC_ALL: 'C.UTF-8',
     // Wine would ask this machine's print server for its printers.
