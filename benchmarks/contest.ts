@@ -5,7 +5,6 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { PeerOptions } from '../lib/index.ts'
 import type { Contestant } from './contestants.ts'
 import type { Elections } from './elections.ts'
@@ -19,7 +18,7 @@ import { OWN_GROUP, owned, removeFolder, temporaryFolder } from './processes.ts'
 import { untilQuiet } from './quiet.ts'
 import { type Sample, type Settling, type SettlingRule, settle } from './settling.ts'
 
-const extension = extname(import.meta.url)
+const extension = extname(import.meta.filename)
 export const JVM_COMPILERS = /^C[12] Compiler/
 
 export interface ContestOptions {
@@ -203,7 +202,7 @@ export class Contest {
   /** Runs a load in the generator's process. */
   generate<T>(job: Job): Promise<T> {
     this.#generator ??= owned(
-      fork(fileURLToPath(new URL(`./load/generator${extension}`, import.meta.url)), [], {
+      fork(join(import.meta.dirname, `load/generator${extension}`), [], {
         ...OWN_GROUP,
         execArgv: [],
         serialization: 'advanced',

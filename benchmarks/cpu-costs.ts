@@ -8,7 +8,6 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { inColumns } from '../lib/cli/bench/report/numbers.ts'
 import { Elections } from './elections.ts'
 import { leaderLast, THREE_VOTERS } from './ensembles/ensemble.ts'
@@ -51,7 +50,7 @@ export async function costRatios(
   roots: { readonly before: string; readonly now: string },
   scratch: string,
 ): Promise<CostRatio[]> {
-  const program = fileURLToPath(new URL('./load/generator.js', import.meta.url))
+  const program = join(import.meta.dirname, 'load/generator.js')
   const generator = owned(fork(program, { ...OWN_GROUP, serialization: 'advanced' }))
   const costs = { now: [] as number[][], before: [] as number[][] }
   try {

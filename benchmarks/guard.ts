@@ -10,7 +10,6 @@
 import { execFileSync } from 'node:child_process'
 import { mkdir, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { costRatios, costTable } from './cpu-costs.ts'
 import { type Landing, lastLanding } from './last-landing.ts'
@@ -21,7 +20,7 @@ const RATIO_MAX = 1.15
 /** The sources that affect a running peer. */
 const SOURCES = ['lib', 'transports', 'package-lock.json']
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const git = (...args: readonly string[]) =>
   execFileSync('git', ['-C', root, ...args], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
 const asked = parseArgs({ options: { against: { type: 'string' } } }).values.against

@@ -1,12 +1,11 @@
 /** Times one start of programs/first-write.ts, for the question `start` and for the guard. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { monotonicMs } from './machine.ts'
 import { removeFolder, temporaryFolder } from './processes.ts'
 
-const OWN_PROGRAM = fileURLToPath(new URL('./programs/first-write.js', import.meta.url))
+const OWN_PROGRAM = join(import.meta.dirname, 'programs/first-write.js')
 
 /** The state of the process at its first write. */
 export interface Started {

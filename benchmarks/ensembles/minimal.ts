@@ -1,13 +1,12 @@
 /** The minimal ensemble: three Node.js processes that do only the disk and network I/O of a replicated write. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { extname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../lib/cli/bench/free-ports.ts'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.ts'
 import { ended } from './ensemble.ts'
 
-const extension = extname(import.meta.url)
-const MEMBER = fileURLToPath(new URL(`./minimal-member${extension}`, import.meta.url))
+const extension = extname(import.meta.filename)
+const MEMBER = join(import.meta.dirname, `minimal-member${extension}`)
 
 /** The arguments of a member process. */
 export interface MinimalConfig {

@@ -7,7 +7,6 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../lib/cli/bench/free-ports.ts'
 import type { PeerOptions } from '../../lib/index.ts'
 import type { MemberJob, MemberResult } from '../load/embedded/embedded.ts'
@@ -25,7 +24,7 @@ import {
   THREE_VOTERS,
 } from './ensemble.ts'
 
-const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta.url)}`, import.meta.url))
+const OWN_MEMBER = join(import.meta.dirname, `vivarium-member${extname(import.meta.filename)}`)
 
 /** The arguments of a member process. */
 export interface MemberConfig {

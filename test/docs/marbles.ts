@@ -4,7 +4,6 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { root } from '../support/built.ts'
 
 interface Diagram {
@@ -140,7 +139,7 @@ export function draw({ happens, streams, completes }: Diagram): string {
 
 export const folder = join(root, 'docs', 'marbles')
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   mkdirSync(folder, { recursive: true })
   for (const [name, diagram] of Object.entries(diagrams)) writeFileSync(join(folder, `${name}.svg`), draw(diagram))
 }

@@ -1,9 +1,9 @@
 /** The paths of the built package and its examples. Before running mocha alone, run `npm run build`. */
 import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
-export const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
+export const root = join(import.meta.dirname, '..', '..')
 
 export function builtFile(...path: readonly string[]): string {
   const file = join(root, 'dist', ...path)

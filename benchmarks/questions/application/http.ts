@@ -4,8 +4,8 @@
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Contest, type ContestOptions } from '../../contest.ts'
 import { httpRequests } from '../../load/http.ts'
 import { OWN_GROUP, owned } from '../../processes.ts'
@@ -13,7 +13,7 @@ import type { Figure, FreshQuestion } from '../../question.ts'
 import { median, quantile } from '../../statistics.ts'
 import { warmUp } from '../warm-up.ts'
 
-const BARE = fileURLToPath(new URL('../../programs/bare-http.js', import.meta.url))
+const BARE = join(import.meta.dirname, '../../programs/bare-http.js')
 /** Of the writes, and of the requests. */
 const PER_SECOND = 1000
 /** The writes begin this long before the requests, and end as long after them. */

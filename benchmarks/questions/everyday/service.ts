@@ -1,12 +1,12 @@
 /** Three instances of a service that uses one product. With vivarium, the first one leads until a fault. */
 import { type ChildProcess, fork } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { type Ensemble, ended, eventually } from '../../ensembles/ensemble.ts'
 import { OWN_GROUP, owned } from '../../processes.ts'
 import type { ProductName, Steps } from './instance.ts'
 
 const INSTANCES = 3
-const PROGRAM = fileURLToPath(new URL('./instance.js', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'instance.js')
 
 interface Launch {
   /** instance.js of another build. */

@@ -4,9 +4,8 @@
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { extname } from 'node:path'
+import { extname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { namespacesMissing, unshare } from '../../../test/faults/network/namespaces.ts'
 import type { Contest, ContestOptions } from '../../contest.ts'
 import type { Ensemble } from '../../ensembles/ensemble.ts'
@@ -18,7 +17,7 @@ import { freeze, kill } from './faults.ts'
 import { figuresOf } from './figures.ts'
 import { runTrials, type Trials } from './trials.ts'
 
-const CUT_PROGRAM = fileURLToPath(new URL(`./cut-program${extname(import.meta.url)}`, import.meta.url))
+const CUT_PROGRAM = join(import.meta.dirname, `cut-program${extname(import.meta.filename)}`)
 const SHOWN = { beforeMs: 500, afterMs: 2500, stepMs: 50 }
 
 export const failover: Question = {

@@ -1,14 +1,13 @@
 /** Question: what does it cost to start a fleet, and to roll it? Each size and round has a process of its own. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { extname } from 'node:path'
+import { extname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { OWN_GROUP, owned } from '../../processes.ts'
 import type { Figure, Question } from '../../question.ts'
 import type { FleetCosts } from './rollouts.ts'
 
-const extension = extname(import.meta.url)
+const extension = extname(import.meta.filename)
 const SIZES = [10, 30, 100]
 
 const networks = [
@@ -55,7 +54,7 @@ export const fleet: Question = {
 
 async function run(network: string, size: number): Promise<FleetCosts> {
   const child = owned(
-    fork(fileURLToPath(new URL(`./fleet-run${extension}`, import.meta.url)), [network, String(size)], {
+    fork(join(import.meta.dirname, `fleet-run${extension}`), [network, String(size)], {
       ...OWN_GROUP,
       execArgv: [],
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],

@@ -6,13 +6,13 @@ import { fork, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { chmod } from 'node:fs/promises'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { namespacesMissing, unshare } from '../../../test/faults/network/namespaces.ts'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../../processes.ts'
 import type { Figure, FreshQuestion } from '../../question.ts'
 import type { RoundTripJob, RoundTripMessage } from './round-trip-program.ts'
 
-const PROGRAM = fileURLToPath(new URL('./round-trip-program.js', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'round-trip-program.js')
 
 export const roundTrip: FreshQuestion = {
   name: 'round-trip',

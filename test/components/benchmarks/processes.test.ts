@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Readable } from 'node:stream'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { bundled } from '../../support/children.ts'
 
-const program = fileURLToPath(new URL('./interrupted.ts', import.meta.url))
+const program = join(import.meta.dirname, 'interrupted.ts')
 
 describe('an interrupted benchmark', () => {
   let servers: Readable

@@ -1,12 +1,12 @@
 /** A process that runs out of file descriptors for a while. Needs a build. */
 import { execFile } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
-const PROGRAM = fileURLToPath(new URL('descriptors.mjs', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'descriptors.mjs')
 
 describe('a shortage of file descriptors', function () {
   this.timeout(120_000)
@@ -31,7 +31,7 @@ describe('a shortage of file descriptors', function () {
 
   if (process.platform === 'linux')
     it('delays the socket for scripts, loses no parser, and grants no file lock that it could not take', async () => {
-      const program = fileURLToPath(new URL('descriptors-retries.mjs', import.meta.url))
+      const program = join(import.meta.dirname, 'descriptors-retries.mjs')
       const command = ['-c', 'ulimit -n 256 && exec "$@"', '-', process.execPath, program, testFolder()]
       const { stdout } = await promisify(execFile)('sh', command, { timeout: 30_000, killSignal: 'SIGKILL' })
       expect(JSON.parse(stdout)).to.deep.equal({ byCommand: ['EMFILE', 'held'], byName: ['EMFILE', 'held'], leaked: 0 })

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { cp, mkdir, readdir, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { expect } from 'chai'
 import { buildSync } from 'esbuild'
@@ -35,10 +35,10 @@ describe('the store at file://, among processes', function () {
   }
 
   before(async () => {
-    // A thread of Node.js 20 cannot load TypeScript. The bundle finds LevelDB from below the root.
+    // A bundle starts faster than the sources. It finds LevelDB from below the root.
     await mkdir(join(root, 'node_modules/.cache'), { recursive: true })
     script = join(testFolder(join(root, 'node_modules/.cache/store-')), 'store-process.mjs')
-    const entryPoints = [fileURLToPath(new URL('store-process.ts', import.meta.url))]
+    const entryPoints = [join(import.meta.dirname, 'store-process.ts')]
     buildSync({ entryPoints, outfile: script, bundle: true, format: 'esm', platform: 'node' })
   })
   beforeEach(() => {

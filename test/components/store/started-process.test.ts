@@ -14,7 +14,7 @@ import { RunningProgram } from '../../support/running-program.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 import { until } from '../../support/until.ts'
 
-const script = fileURLToPath(new URL('started-process.mjs', import.meta.url))
+const script = join(import.meta.dirname, 'started-process.mjs')
 
 function isRefused(port: number): Promise<boolean> {
   const socket = connect(port, '127.0.0.1')

@@ -4,7 +4,6 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { catalog, type MetricName } from '../../../lib/host/metrics/catalog.ts'
 import { zookeeperCodes } from '../../../lib/model/errors.ts'
 import { root } from '../../support/built.ts'
@@ -60,5 +59,4 @@ export function withCurrentTables(page: string): string {
   })
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const page of docs) writeFileSync(join(root, page), withCurrentTables(textOf(page)))
+if (import.meta.main) for (const page of docs) writeFileSync(join(root, page), withCurrentTables(textOf(page)))

@@ -1,5 +1,5 @@
 /** A bus between real processes of `start()`. It prints how long a flood blocks the event loop. Needs a build. */
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { root } from '../../support/built.ts'
 import { WITH_SEED_OFFSET } from '../../support/children.ts'
@@ -80,7 +80,7 @@ describe('a bus on three machines', () => {
       console.log(`      skipped: ${missing}`)
       this.skip()
     }
-    const program = fileURLToPath(new URL('machines.ts', import.meta.url))
+    const program = join(import.meta.dirname, 'machines.ts')
     const options = { cwd: root, input: true, lineWaitMs: 80_000 }
     const inside = new RunningProgram('unshare', [...unshare, process.execPath, WITH_SEED_OFFSET, program], options)
     const [, found] = await inside.line(/^= (.*)/).finally(() => inside.kill())

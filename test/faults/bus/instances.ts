@@ -1,5 +1,5 @@
 /** Starts instance.mjs, and gives it commands. */
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { root } from '../../support/built.ts'
 import { RunningProgram } from '../../support/running-program.ts'
 import { until } from '../../support/until.ts'
@@ -13,7 +13,7 @@ export interface State {
   readonly epoch: number
 }
 
-const PROGRAM = fileURLToPath(new URL('instance.mjs', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'instance.mjs')
 
 export class Instance extends RunningProgram {
   /** @param prefix a command that runs it */

@@ -12,7 +12,6 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual, parseArgs } from 'node:util'
 import { ClassicLevel } from 'classic-level'
 import { Examiner } from '../../../lib/cli/offline/examiner.ts'
@@ -325,7 +324,7 @@ let worker: ChildProcess | undefined
 
 /** Runs the task in the worker process, which LevelDB may abort. */
 async function inWorker(task: Task): Promise<string> {
-  worker ??= fork(fileURLToPath(import.meta.url), ['--worker'], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+  worker ??= fork(import.meta.filename, ['--worker'], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   const mine = worker
   const ended = once(mine, 'exit').then(([code, signal]) => `aborted (${signal ?? code})`)
   const answered = once(mine, 'message').then(([answer]) => String(answer))

@@ -8,7 +8,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { bundled } from '../../support/children.ts'
 import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
 import { FaultRandom } from '../fault-random.ts'
@@ -193,7 +192,7 @@ async function fullDisk(config: VictimConfig, kib: number, place: string, root: 
 /** What low-space.ts reports for a disk of 16 MiB. */
 export function lowSpace(): readonly string[] {
   const place = temporaryFolder('vivarium-low-space-')
-  const program = [process.execPath, bundled(fileURLToPath(new URL('./low-space.ts', import.meta.url)))]
+  const program = [process.execPath, bundled(join(import.meta.dirname, 'low-space.ts'))]
   const script = 'mount -t tmpfs -o size=16m tmpfs "$0" && exec "$@"'
   const args = [...inNamespace, 'sh', '-c', script, place, ...program, place]
   const { stdout, stderr, status } = spawnSync('unshare', args, { encoding: 'utf8', timeout: 50_000 })

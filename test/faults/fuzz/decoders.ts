@@ -6,7 +6,7 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import type { Arbitrary } from 'fast-check'
 import * as fc from 'fast-check'
 import { decodeCborValue, encodeCborValue } from '../../../lib/model/codec/cbor.ts'
@@ -237,11 +237,11 @@ const chunkEntry = fc.oneof(
 const nodeEntry = chunkEntry.filter(({ kind }) => kind === 'node')
 const cborValue = fc.anything({ withDate: true, withMap: true, withSet: true, withTypedArray: true, maxDepth: 4 })
 
-const golden = fileURLToPath(new URL('../../release/golden/', import.meta.url))
+const golden = join(import.meta.dirname, '../../release/golden')
 function goldenFiles(pattern: RegExp, bytesMax: number): readonly Uint8Array[] {
   const names = readdirSync(golden, { recursive: true }) as string[]
   const files = names.filter(name => pattern.test(name)).sort()
-  return files.map(name => readFileSync(`${golden}${name}`)).filter(bytes => bytes.length <= bytesMax)
+  return files.map(name => readFileSync(join(golden, name))).filter(bytes => bytes.length <= bytesMax)
 }
 
 /** Valid Snappy: literals, and copies of earlier output. */

@@ -5,7 +5,6 @@
  * After a finding it exits with code 1, and prints the finding and the command that repeats it.
  */
 import { spawn } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import { decoders } from './decoders.ts'
@@ -55,7 +54,7 @@ if (values.decoder !== undefined) {
 
 /** Each decoder runs in its own process, so that its memory, a crash or an endless loop affects no other decoder. */
 function inProcess(name: string): Promise<number> {
-  const file = fileURLToPath(import.meta.url)
+  const file = import.meta.filename
   const args = [WITH_SEED_OFFSET, file, '--frames', String(frames), '--seed', String(seed), '--decoder', name]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit'] })
   return new Promise((resolve, reject) => {

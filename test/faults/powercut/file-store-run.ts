@@ -19,7 +19,7 @@ import { StoredBackups } from '../../../lib/store/stored-backups.ts'
 import { bundled } from '../../support/children.ts'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
 import { FaultRandom } from '../fault-random.ts'
-import { DiskModel, dataModes, type NameMode } from './disk-model.ts'
+import { DiskModel, dataModes } from './disk-model.ts'
 import { writeImage } from './image-files.ts'
 import { type Operation, readTrace, record } from './trace.ts'
 
@@ -50,7 +50,7 @@ export async function cutFileStore({ cuts, seed, ignoresDsync }: Options) {
     const violations: string[] = []
     for (let cut = 0; cut < cuts; cut++) {
       const place = random.pick([acks, named, operations].map(some => random.pick(some).end)) + random.integer(1, 3)
-      const [names, data] = [random.weighted<NameMode>({ posix: 3, journal: 1 }), random.pick(dataModes)]
+      const [names, data] = [random.weighted({ posix: 3, journal: 1 }), random.pick(dataModes)]
       writeImage(disk.image(place, names, data, random), image)
       const acknowledged = acks.filter(({ begin }) => begin < place).length
       const why = await checkStore(join(image, 'store'), acknowledged).catch(messageIn)

@@ -1,12 +1,13 @@
 /** A million keys of the throttler in real members with a heap of 256 MiB. It prints its figures. Needs a build. */
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { root } from '../../support/built.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { RunningProgram } from '../../support/running-program.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
-const PROGRAM = fileURLToPath(new URL('throttled.mjs', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'throttled.mjs')
 const KEYS = 1_000_000
 const MIB = 1024 * 1024
 

@@ -3,7 +3,7 @@
  *
  * Tests the adapters against real servers on loopback, and a stand-in with a rate limit. Exits with 1 after a failure.
  */
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import Mocha from 'mocha'
 import { minioMissing } from '../../support/stores/minio.ts'
 import { kubernetesMissing } from '../fleet/kubernetes/control-plane.ts'
@@ -22,7 +22,7 @@ const reasonsToSkip = {
 /** Resolves with the number of failures. */
 async function runTests(name: string): Promise<number> {
   const mocha = new Mocha({ timeout: 120_000, slow: 5000 })
-  await mocha.addFile(fileURLToPath(new URL(`${name}.ts`, import.meta.url))).loadFilesAsync()
+  await mocha.addFile(join(import.meta.dirname, `${name}.ts`)).loadFilesAsync()
   return new Promise(resolve => mocha.run(resolve))
 }
 

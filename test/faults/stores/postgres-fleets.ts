@@ -1,7 +1,6 @@
 /** Fleets of real processes on PostgreSQL. After each test: no lock had two holders, and no output has the password. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { builtFile } from '../../support/built.ts'
 import { vivarium } from '../../support/command-line.ts'
@@ -10,7 +9,7 @@ import { OF_READER, RunningProgram } from '../../support/running-program.ts'
 import { temporaryFolder } from '../../support/temporary-folders.ts'
 import { PASSWORD, PostgresServer } from './postgres-server.ts'
 
-const MEMBER = fileURLToPath(new URL('postgres-member.mjs', import.meta.url))
+const MEMBER = join(import.meta.dirname, 'postgres-member.mjs')
 const SECRET = { VIVARIUM_SECRET: 'the secret of a fleet on PostgreSQL' }
 /** Shorter than the defaults, so that the wait after a failover takes 18 s. */
 const TIMES = { storeLeaseMs: 8000, sessionTimeoutMaxMs: 10_000 }

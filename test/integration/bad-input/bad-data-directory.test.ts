@@ -5,7 +5,6 @@ import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { expect } from 'chai'
 import { Peer, text } from '../../../lib/index.ts'
@@ -16,7 +15,7 @@ import { onBuild } from '../../support/children.ts'
 import { contents, leavesNothing, refused } from '../../support/refusal.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
+const root = join(import.meta.dirname, '../../..')
 
 /** Runs a program in another process and reads its output line by line. */
 function run(program: string): { child: ChildProcess; line: () => Promise<string>; ended: Promise<number | null> } {

@@ -5,7 +5,6 @@
 import { execFile } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
@@ -14,7 +13,7 @@ import { onBuild } from '../../support/children.ts'
 import { contents, leavesNothing } from '../../support/refusal.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
+const root = join(import.meta.dirname, '../../..')
 
 const anything = fc.oneof(
   fc.anything({

@@ -6,7 +6,6 @@ import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { builtFile } from '../../support/built.ts'
 import { freePorts } from '../../support/free-ports.ts'
@@ -16,7 +15,7 @@ import { until } from '../../support/until.ts'
 import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.ts'
 
 const MAIN = builtFile('lib', 'cli', 'main.js')
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const ROOT = join(import.meta.dirname, '../../..')
 const ZKCLI = '/usr/share/zookeeper/bin/zkCli.sh'
 const open = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 

@@ -1,7 +1,6 @@
 /** Runs `vivarium sync` as an operator would, against the client port of a peer. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, json, Peer } from '../../../lib/index.ts'
@@ -12,7 +11,7 @@ import { RunningProgram } from '../../support/running-program.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
 const MAIN = builtFile('lib', 'cli', 'main.js')
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const ROOT = join(import.meta.dirname, '../../..')
 
 describe('vivarium sync', function () {
   this.timeout(60_000)

@@ -6,7 +6,6 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { type Client, Peer, text } from '../../../lib/index.ts'
 import { tcp } from '../../../transports/tcp/index.ts'
@@ -15,7 +14,7 @@ import { freePorts } from '../../support/free-ports.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 import type { Order, Report } from './blocked-loop-program.ts'
 
-const program = fileURLToPath(new URL('./blocked-loop-program.ts', import.meta.url))
+const program = join(import.meta.dirname, 'blocked-loop-program.ts')
 /** How much of a stall the clock may miss. */
 const LOOK_MS = 200
 

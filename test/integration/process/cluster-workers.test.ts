@@ -2,13 +2,12 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { bundled } from '../../support/children.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
-const program = fileURLToPath(new URL('./cluster-workers-program.ts', import.meta.url))
+const program = join(import.meta.dirname, 'cluster-workers-program.ts')
 
 describe('peers in two workers of node:cluster', () => {
   it('do not share a port', async () => {

@@ -1,12 +1,12 @@
 /** K6: operations that a long-running service repeats 100,000 times leak nothing. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { bundled } from '../../support/children.ts'
 import type { Remains } from './many-cycles-program.ts'
 
-const program = fileURLToPath(new URL('./many-cycles-program.ts', import.meta.url))
+const program = join(import.meta.dirname, 'many-cycles-program.ts')
 const WARM_UP = 10_000
 const CYCLES = 100_000
 /** Less than the smallest object for each cycle. */

@@ -187,10 +187,8 @@ describe('the thread of a member', function () {
     })
 
     it('gives way to the main thread if workers are forbidden, or if it dies at its start', async () => {
-      const permission = process.allowedNodeEnvironmentFlags.has('--permission') ? '' : 'experimental-'
-      const network = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
       const [forbidden, died] = await Promise.all([
-        outputOf([`--${permission}permission`, '--allow-fs-read=*', '--allow-fs-write=*', ...network]),
+        outputOf(['--permission', '--allow-fs-read=*', '--allow-fs-write=*', '--allow-net']),
         outputOf([], "process.on('worker', worker => worker.terminate())"),
       ])
       expect(forbidden).to.include(FALLBACK).and.include('cannot start a thread')

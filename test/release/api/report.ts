@@ -6,12 +6,11 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor'
 import { root } from '../../support/built.ts'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.ts'
 
-export const REPORT_FILE = fileURLToPath(new URL('vivarium.api.md', import.meta.url))
+export const REPORT_FILE = join(import.meta.dirname, 'vivarium.api.md')
 
 /** `Client` and `Peer` are aliases of these, so that importing the package does not load their code. */
 const LOADED_CLASSES = ['Client_2', 'OpenedPeer']

@@ -14,7 +14,6 @@
 import { createWriteStream } from 'node:fs'
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { type Client, op, Peer, type PeerOptions, Permission, type Transport, text } from '../../../lib/index.ts'
 import type { PeerId } from '../../../lib/model/ids.ts'
@@ -34,7 +33,7 @@ const peers = new Map<number, Peer>()
 const version = process.argv[2] ?? ''
 if (!/^\d+\.\d+(-[a-z]+)?$/.test(version))
   throw new Error('which version? For instance 0.1, or 0.1-packs for a format that changed within one')
-const target = fileURLToPath(new URL(version, import.meta.url))
+const target = join(import.meta.dirname, version)
 // Fails if the directory exists: a released format is never overwritten.
 await mkdir(target)
 const parent = temporaryFolder()

@@ -7,7 +7,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { WITH_SEED_OFFSET } from '../../support/children.ts'
 import type { Job, JobResult } from './job.ts'
 
@@ -58,7 +58,7 @@ export class Farm {
 }
 
 function begin(): ChildProcess {
-  const path = fileURLToPath(new URL('./farm-worker.ts', import.meta.url))
+  const path = join(import.meta.dirname, 'farm-worker.ts')
   const flags = [`--max-semi-space-size=${NURSERY_MB}`, `--stack-trace-limit=${STACK_LINES}`]
   const execArgv = [...flags, WITH_SEED_OFFSET]
   return fork(path, { execArgv, serialization: 'advanced' })

@@ -6,7 +6,6 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { root } from '../../support/built.ts'
 import type { HostScenarioChange } from '../host/host-scenario.ts'
 import type { Depth } from '../outcome.ts'
@@ -31,7 +30,7 @@ export interface Regression {
 /** The placeholder for `found`, until a developer has explained the violation. */
 export const UNEXPLAINED = 'not explained yet'
 
-const directory = fileURLToPath(new URL('../regressions/', import.meta.url))
+const directory = join(import.meta.dirname, '../regressions')
 
 export function regressionFiles(): string[] {
   return readdirSync(directory)

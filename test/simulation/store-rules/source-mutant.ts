@@ -66,7 +66,8 @@ export function changed(file: string, changes: readonly SourceChange[]): string 
       throw new Error(`the mutant does not apply: ${file} has "${from}" ${parts.length - 1} times`)
     source = parts.join(to)
   }
-  return source.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)))
+  const meta = { url: pathToFileURL(path), dirname: dirname(path) }
+  return source.replaceAll(/import\.meta\.(url|dirname)/g, (_, name: keyof typeof meta) => JSON.stringify(meta[name]))
 }
 
 /** Every other import gets an absolute URL, because the bundle is outside the repository. */

@@ -4,10 +4,10 @@
  *   npm run transcripts     writes it again
  */
 import { writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { stories } from './stories.ts'
 
-export const PAGE = fileURLToPath(new URL('README.md', import.meta.url))
+export const PAGE = join(import.meta.dirname, 'README.md')
 
 const HEAD = `# Transcripts
 
@@ -28,4 +28,4 @@ export function pageOfStories(): string {
   return [HEAD, ...parts].join('\n')
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(PAGE, pageOfStories())
+if (import.meta.main) writeFileSync(PAGE, pageOfStories())

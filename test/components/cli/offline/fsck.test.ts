@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { Level } from 'level'
 import { type FsckReport, fsck } from '../../../../lib/cli/offline/fsck.ts'
@@ -21,8 +20,7 @@ import { vivarium } from '../../../support/command-line.ts'
 import { type DataDir, flipped } from '../../../support/peers/data-dir.ts'
 import { fingerprint, makeUsed, usedDirectory } from './data-directories.ts'
 
-const goldenOf = (version: string) =>
-  fileURLToPath(new URL(`../../../release/golden/${version}/directory`, import.meta.url))
+const goldenOf = (version: string) => join(import.meta.dirname, `../../../release/golden/${version}/directory`)
 const golden = goldenOf('0.1')
 const main = builtFile('lib', 'cli', 'main.js')
 

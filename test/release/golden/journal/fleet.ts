@@ -5,13 +5,13 @@
 import assert from 'node:assert'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { pathToFileURL } from 'node:url'
 import { Peer, type PeerOptions, text } from '../../../../lib/index.ts'
 import { openStore, type Store } from '../../../../lib/store/index.ts'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.ts'
 import { eventually } from '../../../support/until.ts'
 
-export const here = fileURLToPath(new URL('.', import.meta.url))
+export const here = import.meta.dirname
 export const SECRET = 'the secret of the fleet with a journal'
 
 export function openMember(directory: string, options: Partial<PeerOptions> = {}): Promise<Peer> {
@@ -62,4 +62,4 @@ export async function makeCrashed(crashed: string): Promise<void> {
   rmSync(running, { recursive: true })
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await makeCrashed(join(here, process.argv[2]!))
+if (import.meta.main) await makeCrashed(join(here, process.argv[2]!))

@@ -1,10 +1,9 @@
 /** Makes the golden directory, once: node test/release/golden/map-ttl/make.ts */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Peer, sharedMap } from '../../../../lib/index.ts'
 
-const dataDir = fileURLToPath(new URL('directory', import.meta.url))
+const dataDir = join(import.meta.dirname, 'directory')
 {
   await using peer = await Peer.open({ id: 1, dataDir })
   await using zk = await peer.client()

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { history } from '../../../../../lib/testing/compliance/storage-values.ts'
 import { bundled } from '../../../../support/children.ts'
 import { DataDir } from '../../../../support/peers/data-dir.ts'
 
-const writer = fileURLToPath(new URL('./killed-writer.ts', import.meta.url))
+const writer = join(import.meta.dirname, 'killed-writer.ts')
 
 describe('a store whose process is killed', () => {
   let data: DataDir
