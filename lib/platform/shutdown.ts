@@ -106,11 +106,9 @@ export class Shutdown {
   #isHeld = false
   #hasOwner = false
   #hasEnded = false
-  #markEnded = (): void => undefined
+  readonly #end = Promise.withResolvers<void>()
   /** Resolves when the target is closed. */
-  readonly ended = new Promise<void>(resolve => {
-    this.#markEnded = resolve
-  })
+  readonly ended = this.#end.promise
 
   /** @param member if the target is a member, which can leave */
   constructor(close: () => Promise<void>, member?: Log, runtime = systemShutdownRuntime, log?: Log) {
@@ -225,7 +223,7 @@ export class Shutdown {
 
   /**
    * For `close()`, which must await it. Work that waits for that call counts as ended.
-   * V8's asynchronous stack shows such work. AsyncLocalStorage would slow every promise of the application.
+   * V8's asynchronous stack shows such work. AsyncLocalStorage tells only who began a call, and not who awaits it.
    */
   async releaseCallers(wasStopping: boolean): Promise<void> {
     if (![...this.#works].some(work => work.awaits)) return
@@ -266,7 +264,7 @@ export class Shutdown {
       this.calls.onNoneAborted(onSettled(emptyLoop(this.#runtime.signals), abandon, abandon))
     }
     this.#hasEnded = true
-    this.#markEnded()
+    this.#end.resolve()
   }
 
   #run(work: Work, act: () => Promise<unknown>): void {

@@ -135,8 +135,8 @@ function declare<Argument>(declaration: Declaration): JobDecorator<Argument> {
           'and needs experimentalDecorators in tsconfig.json',
       )
     refuseGenerator(`@${declaration.kind} on ${String(name)}`, descriptor.value)
-    const methods = declared.get(prototype) ?? new Map()
-    declared.set(prototype, methods.set(name, [...(methods.get(name) ?? []), declaration]))
+    const methods = declared.getOrInsertComputed(prototype, () => new Map())
+    methods.set(name, [...(methods.get(name) ?? []), declaration])
   }
 }
 

@@ -40,8 +40,7 @@ export class Lifecycle {
     this.#shutdown = Reflect.get(zk, SHUTDOWN)
     if (this.#shutdown === undefined) return
     this.#shutdown.adopt()
-    this.#shared = applications.get(this.#shutdown) ?? this.#shared
-    applications.set(this.#shutdown, this.#shared)
+    this.#shared = applications.getOrInsert(this.#shutdown, this.#shared)
     this.#shared.running.add(this)
     this.#shared.open.add(this)
   }

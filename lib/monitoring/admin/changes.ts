@@ -102,8 +102,7 @@ export class Changes {
 
   #once(attempt: string | null, act: () => Promise<Outcome>): Promise<Outcome> {
     if (attempt === null) return act()
-    const outcome = this.#attempts.get(attempt) ?? act()
-    this.#attempts.set(attempt, outcome)
+    const outcome = this.#attempts.getOrInsertComputed(attempt, () => act())
     if (this.#attempts.size > ATTEMPTS_KEPT) this.#attempts.delete(this.#attempts.keys().next().value!)
     const forget = () => this.#attempts.delete(attempt)
     outcome.then(each => 'code' in each && forget(), forget)

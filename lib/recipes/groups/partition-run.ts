@@ -145,10 +145,7 @@ export class PartitionRun {
       if (task.running && beforeRelease) void beforeRelease(share).then(() => release.abort())
       else release.abort()
     })
-    let started = (): void => undefined
-    const start = new Promise<void>(resolve => {
-      started = resolve
-    })
+    const { promise: start, resolve: started } = Promise.withResolvers<void>()
     const run = async (lease: Lease): Promise<void> => {
       started()
       task.running = true

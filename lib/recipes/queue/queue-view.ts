@@ -2,7 +2,7 @@
  * The names in a queue's folders, kept up to date by events, so that finding the next item needs no listing.
  * - The folders are listed once, and again after a gap in the events.
  * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
- * - A view deletes the records in `returned/` whose item is gone, as after a taker of kazoo or of release 0.5.
+ * - A view deletes the records in `returned/` whose item is gone, as after a taker of kazoo.
  *   It also deletes what such takers leave of a key.
  */
 

@@ -6,7 +6,7 @@ import { reasonIn } from '../../../model/errors.ts'
 import { type HealthCause, warningCause } from '../../../model/health-causes.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
 import { sameZxid, ZERO } from '../../../model/zxid.ts'
-import { backOff, waitFor } from '../../../platform/waits.ts'
+import { awaitAtMost, backOff } from '../../../platform/waits.ts'
 import { isUnreadable } from '../../../store/backup-reader.ts'
 import type { StoreContext } from '../store-task.ts'
 import type { Uploader } from './uploader.ts'
@@ -125,13 +125,7 @@ export class Upkeep {
       await store.backups.requireParts(signal)
       this.#complete = zxid
     })
-    if (looking)
-      await waitFor<void>(
-        options.clock,
-        { ms: WAIT_MS },
-        () => {},
-        resolve => void looking.then(resolve),
-      )
+    if (looking) await awaitAtMost(options.clock, { ms: WAIT_MS }, looking)
   }
 
   /** Undefined if the job runs already, or backs off. The promise never rejects. */
