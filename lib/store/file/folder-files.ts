@@ -1,10 +1,9 @@
 /** The files that lie beside the store in the default folder of `start()`. */
 import { randomUUID } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
-import { link, mkdir } from 'node:fs/promises'
+import { link, mkdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { removeFile, syncDirectory, writeDurably } from '../../platform/files/durable-file.ts'
+import { removeFile, syncDirectory, unlessMissing, writeDurably } from '../../platform/files/durable-file.ts'
 
 const NAMES = ['.gitignore', 'secret']
 
@@ -17,7 +16,8 @@ export function fileKeeper(storeUrl: string): () => Promise<void> {
   const texts = new Map<string, string>()
   return async () => {
     for (const file of NAMES.map(name => join(folder, name))) {
-      if (existsSync(file)) texts.set(file, readFileSync(file, 'utf8'))
+      const text = await readFile(file, 'utf8').catch(unlessMissing)
+      if (text !== undefined) texts.set(file, text)
       else if (texts.has(file)) await createOnce(file, texts.get(file)!)
     }
   }
@@ -25,7 +25,7 @@ export function fileKeeper(storeUrl: string): () => Promise<void> {
 
 /** The file appears whole or not at all. */
 export async function createOnce(file: string, text: string): Promise<void> {
-  if (existsSync(file)) return
+  if (await stat(file).catch(unlessMissing)) return
   await mkdir(dirname(file), { recursive: true, mode: 0o700 })
   const draft = `${file}.${randomUUID()}`
   await writeDurably(draft, Buffer.from(text))
