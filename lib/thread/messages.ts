@@ -54,6 +54,7 @@ export type ToPeer =
   | About<'noSeeds', { error: Packed }>
   | Message<'lockHeld', { process: string }>
   | Message<'lockFailed', { why: string }>
+  | Message<'ownEndFound'>
   | Message<'abortJoining'>
   | Message<'close'>
 

@@ -15,6 +15,7 @@ export function serveLock(mailbox: ApplicationMailbox, lock: OwnLock): void {
     )
   mailbox.on({ holdLock })
   void holdLock()
+  void lock.ownEnd?.found.then(() => mailbox.send({ kind: 'ownEndFound' }))
 }
 
 /** Call it before the first message after `open` is handled. At most one request is in flight. */
@@ -33,6 +34,8 @@ export function relayedLock(mailbox: PeerMailbox): OwnLock {
         answer = undefined
       })
     },
+    // The application's thread asks for its leases itself.
+    ownEnd: { isFound: () => false, found: new Promise(resolve => mailbox.on({ ownEndFound: () => resolve() })) },
     close: async () => {},
   }
 }

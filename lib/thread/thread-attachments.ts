@@ -10,6 +10,7 @@ import type { ResolvedPeerOptions } from '../host/options/peer-options.ts'
 import type { ErrorCode } from '../model/errors.ts'
 import type { ClientRequest } from '../model/messages/request.ts'
 import type { ClientClock } from '../platform/clock.ts'
+import type { OwnEnd } from '../store/store.ts'
 import type { ApplicationMailbox } from './mailbox.ts'
 import type { Caller } from './messages.ts'
 import { SharedDeadline } from './shared-deadline.ts'
@@ -18,6 +19,7 @@ import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbea
 export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
   /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
   readonly clock: ClientClock
+  readonly ownEnd?: OwnEnd | undefined
 }
 
 export class ThreadAttachments {
@@ -57,7 +59,7 @@ export class ThreadAttachments {
     return {
       send: (cxid, request) => this.#send(id, cxid, request),
       // Also for a client that is between two attachments: the locks of this process are released next.
-      heldUntil: () => (this.#ended ? Number.NEGATIVE_INFINITY : deadline.read()),
+      heldUntil: () => (this.#ended || this.#options.ownEnd?.isFound() ? Number.NEGATIVE_INFINITY : deadline.read()),
       detach: () => this.#detach(id),
     }
   }

@@ -8,6 +8,7 @@
  * - An empty file `ID.ended` replaces the folder of an ended process. Those that were last asked for are kept.
  */
 import { randomInt, randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { systemClock } from '../../platform/clock.ts'
@@ -21,8 +22,8 @@ import {
 import type { FileLock } from '../../platform/files/file-lock.ts'
 import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.ts'
 import { isLockId, newLockId } from '../lock-id.ts'
-import type { ProcessRegistry, ProcessState } from '../store.ts'
-import { answerQuestions, type LifeSign, Questions } from './life-signs.ts'
+import type { OwnEnd, ProcessRegistry, ProcessState } from '../store.ts'
+import { answerQuestions, checkAfterStalls, type LifeSign, Questions } from './life-signs.ts'
 import { type ProcessPlace, placeOf } from './process-place.ts'
 
 /** The folder of the locks in a store's directory. */
@@ -44,6 +45,7 @@ export interface FileProcessesOptions {
 }
 
 export class FileProcesses implements ProcessRegistry {
+  readonly ownEnd: OwnEnd
   readonly #root: string
   readonly #identify: (file: string) => Promise<string>
   readonly #placeOf: FileProcessesOptions['place']
@@ -60,6 +62,7 @@ export class FileProcesses implements ProcessRegistry {
     this.#identify = identify ?? inodeOf
     this.#placeOf = identify === undefined ? place : undefined
     this.#questions = new Questions(now)
+    this.ownEnd = checkAfterStalls(() => this.#own.keys().some(id => existsSync(join(directory, id + ENDED))), now)
   }
 
   register(): Promise<string> {
@@ -71,7 +74,7 @@ export class FileProcesses implements ProcessRegistry {
     return this.#inTurn(async () => {
       if (this.#isClosed) throw new Error('the store is closed')
       const isNew = !this.#own.has(id)
-      if (isNew && this.#placeOf) this.#stopAnswers.push(answerQuestions(join(this.#root, id)))
+      if (isNew && this.#placeOf) this.#stopAnswers.push(answerQuestions(join(this.#root, id), this.ownEnd))
       await this.#keepLocked(id)
       if (isNew) await this.#sweep(id)
       return id

@@ -2,13 +2,15 @@
  * Asks a process through the directory whether it runs, where its file lock cannot be seen.
  * - The question is the empty file `asked` in the folder of its lock. The process answers by deleting it.
  * - No clocks are compared, and a fleet at rest writes nothing.
+ * - A process that was silent because of a stall looks afterwards whether it counts as ended.
  */
 import { stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { removeFile, unlessMissing } from '../../platform/files/durable-file.ts'
 import { clearTimeout, setTimeout } from '../../platform/timers.ts'
+import type { OwnEnd } from '../store.ts'
 
-/** A process that is silent this long has ended. If it was only stalled, a session with the default timeout is over. */
+/** A process that is silent this long counts as ended. */
 export const SILENT_MS = 10_000
 const ANSWER_MS = 1000
 const ASKED = 'asked'
@@ -19,18 +21,32 @@ const QUESTIONS_MAX = 1024
 export type LifeSign = 'answered' | 'asked' | 'silent'
 
 /** Answers for the lock in `folder`. Returns a function that stops it. */
-export function answerQuestions(folder: string): () => void {
+export function answerQuestions(folder: string, ownEnd: OwnEnd): () => void {
+  let answering: Promise<unknown> | undefined
   const answer = (): void => {
+    timer.refresh()
+    ownEnd.isFound()
     // The next attempt makes up for one that fails.
-    void removeFile(join(folder, ASKED))
-      .catch(() => {})
-      .then(() => isStopped || timer.refresh())
+    answering ??= Promise.allSettled([removeFile(join(folder, ASKED))]).then(() => (answering = undefined))
   }
   const timer = setTimeout(answer, ANSWER_MS).unref()
-  let isStopped = false
-  return () => {
-    isStopped = true
-    clearTimeout(timer)
+  return () => clearTimeout(timer)
+}
+
+/** `isMarked` may block, so it runs only when `isFound` has not been called for as long as a silence can take. */
+export function checkAfterStalls(isMarked: () => boolean, now: () => number): OwnEnd {
+  const { promise: found, resolve } = Promise.withResolvers<void>()
+  let [ranAt, isFound] = [now(), false]
+  return {
+    found,
+    isFound() {
+      const before = ranAt
+      ranAt = now()
+      // A question may have been open when the stall began.
+      isFound ||= ranAt - before >= SILENT_MS - ANSWER_MS && isMarked()
+      if (isFound) resolve()
+      return isFound
+    },
   }
 }
 

@@ -51,7 +51,7 @@ export async function openPeerInThread(
         if (transport !== undefined) listensAt(transport, opened.address!)
         const heap = new ApplicationHeap(logger, collected => new SystemMemoryGauge(collected))
         const own = { logger, heap, loggerFailure: () => failure, sampler: systemPoolSampler(), release }
-        const peer = new ThreadedPeer(thread, opened, { ...resolved, ...own })
+        const peer = new ThreadedPeer(thread, opened, { ...resolved, ...own, ownEnd: storeLock?.ownEnd })
         resolve(new OpenedPeer(peer, resolved))
       },
     })

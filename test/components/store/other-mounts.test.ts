@@ -89,6 +89,23 @@ describe('a process whose lock cannot be seen', function () {
     }
   })
 
+  it('looks for a mark of its own end once after a stall, and at no other time', async () => {
+    await processes.hold(ID)
+    try {
+      now += SILENT_MS
+      expect(processes.ownEnd.isFound()).to.equal(false)
+      await new FileProcesses(join(store, PROCESSES)).end(ID)
+      now += SILENT_MS / 2
+      expect(processes.ownEnd.isFound()).to.equal(false)
+      // A question may be a second older than the stall. The timer of the answers finds the mark without a lease.
+      now += SILENT_MS - 1000
+      await processes.ownEnd.found
+      expect(processes.ownEnd.isFound()).to.equal(true)
+    } finally {
+      await processes.close()
+    }
+  })
+
   describe('in the default folder', () => {
     it('is no copy because its mount has other inodes, and ends after one silence', async () => {
       lockAt('other other', 1)

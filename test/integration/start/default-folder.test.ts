@@ -30,6 +30,36 @@ if (process.argv[2] !== 'stay') await zk.close()
 process.on('SIGUSR2', () => zk.set('/count', 0).then(() => console.log('set: done'), ({ code }) => console.log('set: ' + code)))
 `
 
+/** Holds a lock through a stall. With the argument "marked", its end is written down meanwhile. */
+const STALLS = `
+import { readdirSync, writeFileSync } from 'node:fs'
+import { start } from 'vivarium'
+import { Lock } from 'vivarium/recipes'
+const zk = await start()
+const lease = await new Lock(zk, '/lock').acquire()
+const folder = '.vivarium/store/vivarium.processes/'
+if (process.argv[2] === 'marked') writeFileSync(folder + readdirSync(folder)[0] + '.ended', '')
+Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 9100)
+console.log('aborted: ' + lease.signal.aborted)
+await new Lock(zk, '/next').run(() => console.log('has a lock again'))
+await zk.close()
+`
+
+/** Takes locks while all threads of the pool wait, as they do on a hung disk. */
+const HANGS = `
+import { execFileSync } from 'node:child_process'
+import { open } from 'node:fs/promises'
+import { start } from 'vivarium'
+import { Lock } from 'vivarium/recipes'
+const lock = new Lock(await start(), '/lock')
+await lock.run(() => {})
+execFileSync('mkfifo', ['pipe'])
+for (let thread = 0; thread < 4; thread++) open('pipe')
+let count = 0
+for (const end = Date.now() + 1500; Date.now() < end; count++) await lock.run(() => {})
+console.log('locks: ' + count)
+`
+
 describe('start() without variables', function () {
   this.timeout(60_000)
   const programs: RunningProgram[] = []
@@ -40,6 +70,8 @@ describe('start() without variables', function () {
     mkdirSync(join(project, 'node_modules'))
     symlinkSync(root, join(project, 'node_modules/vivarium'))
     writeFileSync(join(project, 'count.mjs'), PROGRAM)
+    writeFileSync(join(project, 'stalls.mjs'), STALLS)
+    writeFileSync(join(project, 'hangs.mjs'), HANGS)
   })
   beforeEach(() => {
     cwd = testFolder("Ada's app, $HOME; ")
@@ -162,6 +194,21 @@ describe('start() without variables', function () {
     expect((await running.line(/^set: (.*)/))[1]).to.equal('STORAGE_LOW')
     running.signal('SIGSTOP')
     expect(existsSync(cwd)).to.equal(false)
+  })
+
+  it('gives locks while the disk hangs', async () => {
+    const [, count] = await node([join(project, 'hangs.mjs')]).line(/^locks: (\d+)/)
+    expect(Number(count)).to.be.above(10)
+  })
+
+  it('keeps its locks through a stall, unless another process has taken it for ended', async () => {
+    const outputs = ['alone', 'marked'].map(how => {
+      cwd = testFolder()
+      return outputOf(node([join(project, 'stalls.mjs'), how]))
+    })
+    const [alone, marked] = await Promise.all(outputs)
+    expect(alone).to.include('aborted: false').and.include('has a lock again').and.not.include('for ended')
+    expect(marked).to.include('aborted: true').and.include('took it for ended').and.include('has a lock again')
   })
 
   it('refuses a process in another network while the fleet runs, and gives it the data afterwards', async function () {

@@ -1,5 +1,7 @@
 /** A directory whose mounts do not share their file locks. */
 import { hasUnsharedLocks } from '../../../lib/fleet/store/record.ts'
+import { Lock } from '../../../lib/recipes/index.ts'
+import { checkAfterStalls, SILENT_MS } from '../../../lib/store/file/life-signs.ts'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.ts'
 import type { Instance } from '../fleet/store/instance.ts'
 import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
@@ -89,7 +91,47 @@ function isNotReplaced(when: string, slowCall: 'write' | 'read', from: string): 
   }
 }
 
+/** The only instance holds a lock through a stall, in which another mount takes it for ended. */
+function afterStall(when: string, mutant: SourceChange): RuleTest {
+  return {
+    when,
+    instances: 0,
+    setting: { sessionTimeoutMs: 40_000 },
+    mutant: [mutant],
+    async play(fleet, run) {
+      const [{ store }, lock] = [fleet, fleet.store.lock.bind(fleet.store)]
+      let isMarked = false
+      const now = () => fleet.time.now()
+      store.lock = (...given) => ({ ...lock(...given)!, ownEnd: checkAfterStalls(() => isMarked, now) })
+      const holder = await addVoter(fleet, run)
+      const { peer } = holder.zk!
+      const lease = await new Lock(await peer!.client({ sessionTimeoutMs: 40_000 }), '/held').acquire()
+      for (const marks of [false, true]) {
+        holder.freeze()
+        await fleet.pass(SILENT_MS)
+        isMarked = marks
+        holder.resume()
+        fleet.check(RULE, lease.signal.aborted !== marks && `its lease is ${marks ? 'valid' : 'lost'}`)
+      }
+      await fleet.until(RULE, () => peer!.status.state !== 'failed' && 'its peer goes on', 1000)
+    },
+  }
+}
+
 export const lockRules = {
+  'A10: a process that was taken for ended in a stall gives up': [
+    afterStall('its leases', {
+      file: 'lib/thread/thread-attachments.ts',
+      from: 'this.#options.ownEnd?.isFound()',
+      to: 'false',
+    }),
+    afterStall('its peer', {
+      file: 'lib/fleet/store/member-store.ts',
+      from: 'void ownEnd?.found',
+      to: 'undefined?.found',
+    }),
+  ],
+
   'A38: the file locks are tested before a restore': [
     isNotReplaced('the voter has no id yet', 'write', 'answer.self.process === process'),
     isNotReplaced('the voter is opening', 'read', 'this.#mayBeOpening(answer, process, options.clock.now())'),
