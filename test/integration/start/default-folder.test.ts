@@ -196,12 +196,12 @@ describe('start() without variables', function () {
     expect(existsSync(cwd)).to.equal(false)
   })
 
-  it('gives locks while the disk hangs', async () => {
+  it('A7: gives locks while the disk hangs', async () => {
     const [, count] = await node([join(project, 'hangs.mjs')]).line(/^locks: (\d+)/)
     expect(Number(count)).to.be.above(10)
   })
 
-  it('keeps its locks through a stall, unless another process has taken it for ended', async () => {
+  it('A10: keeps its locks through a stall, unless another process has taken it for ended', async () => {
     const outputs = ['alone', 'marked'].map(how => {
       cwd = testFolder()
       return outputOf(node([join(project, 'stalls.mjs'), how]))
