@@ -4,7 +4,7 @@
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
 import { fieldOf, reasonIn, ZooKeeperError } from '../model/errors.ts'
-import { textOf } from '../model/thrown-text.ts'
+import { allMessages, isError, messageOf, textOf, withInnerErrors } from '../model/thrown-text.ts'
 import { currentContext } from './async-context.ts'
 import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.ts'
 
@@ -12,7 +12,7 @@ import { checkUnawaited, NOT_SUBSCRIBED } from './returned-work.ts'
 export type LogFields = Readonly<Record<string, unknown>>
 
 /**
- * A logger of winston fits as it is. An error in `fields` is a copy whose `message`, `stack` and `cause` are
+ * A logger of winston fits as it is. An error in `fields` is a copy whose `message`, `stack` and inner errors are
  * enumerable, so a logger that writes JSON keeps them.
  *
  * @example const peer = await Peer.open({ id: 1, dataDir: ':memory:', logger: consoleLogger() })
@@ -110,7 +110,7 @@ export function guardLogger(given: Logger, common: LogFields, failed: (error: un
   return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') }
 }
 
-const ERROR_FIELDS = ['name', 'message', 'stack', 'code', 'cause', 'errors']
+const ERROR_FIELDS = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed']
 const DEPTH_MAX = 8
 
 /**
@@ -124,10 +124,9 @@ export function withVisibleErrors(fields: LogFields, edit = (text: string) => te
 /** @param outer the errors and lists that contain `value`. Causes may form a cycle. */
 function visible(value: unknown, outer: readonly unknown[], edit: (text: string) => string): unknown {
   if (typeof value === 'string') return edit(value)
-  // Under Jest, the errors of Node.js come from another realm.
-  const isError = value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
-  if (!isError && !Array.isArray(value)) return value
-  if (outer.length === DEPTH_MAX || outer.includes(value)) return edit(textOf(value))
+  if (!isError(value) && !Array.isArray(value)) return value
+  if (outer.includes(value)) return edit(textOf(value))
+  if (outer.length === DEPTH_MAX) return edit(allMessages(value, textOf(value)))
   const inner = [...outer, value]
   if (Array.isArray(value)) return value.map(each => visible(each, inner, edit))
   const own = { writable: true, configurable: true }
@@ -144,7 +143,7 @@ function visible(value: unknown, outer: readonly unknown[], edit: (text: string)
 
 const BARE = /^[\w.,:/@+-]+$/
 const CONTROL = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
-const CAUSES_MAX = 4
+const STACKS_MAX = 10
 
 /**
  * A message with its fields as one line of text: `no link peer=1 to=3 why="the other side closed it"`.
@@ -157,20 +156,29 @@ export function logLine(message: string, fields: LogFields = {}): string {
 }
 
 function show(value: unknown): string {
-  if (typeof value === 'object' && value !== null && !(value instanceof Error)) return jsonOf(value)
-  const text = value instanceof Error ? withCauses(value, CAUSES_MAX) : textOf(value)
+  if (typeof value === 'object' && value !== null && !isError(value)) return jsonOf(value)
+  const text = isError(value) ? allStacks(value) : textOf(value)
   return BARE.test(text) ? text : JSON.stringify(text)
 }
 
-function withCauses(error: Error, left: number): string {
-  const own = textOf(fieldOf(error, 'stack') ?? fieldOf(error, 'message'))
-  const cause = fieldOf(error, 'cause')
-  if (cause === undefined || left === 0) return own
-  return `${own}\ncaused by ${cause instanceof Error ? withCauses(cause, left - 1) : show(cause)}`
+/** The stacks of an error and of the first errors inside it, and the messages of the others. */
+export function allStacks(error: Error): string {
+  const all = withInnerErrors(error)
+  const [first, others] = [all.slice(0, STACKS_MAX), all.slice(STACKS_MAX)]
+  const causes = new Set(first.map(each => fieldOf(each, 'cause')))
+  const parts = first.map(each => (isError(each) ? stackOf(each) : causes.has(each) ? show(each) : messageOf(each)))
+  return [...parts, allMessages(others, '')].filter(Boolean).join('\ncaused by ')
+}
+
+/** The stack of an error of RxJS lacks its message. */
+function stackOf(error: Error): string {
+  const [stack, message] = [textOf(fieldOf(error, 'stack') ?? ''), textOf(fieldOf(error, 'message'))]
+  return stack.includes(message) ? stack : [textOf(error), stack].filter(Boolean).join('\n')
 }
 
 function jsonOf(value: object): string {
-  const plain = (_: string, each: unknown) => (typeof each === 'bigint' || each instanceof Error ? textOf(each) : each)
+  const plain = (_: string, each: unknown) =>
+    isError(each) ? allMessages(each, textOf(each)) : typeof each === 'bigint' ? textOf(each) : each
   try {
     return JSON.stringify(value, plain)
   } catch (error) {

@@ -6,7 +6,7 @@
 
 import type { Client } from '../../client/client.ts'
 import { internalsOf } from '../../client/session/client-internals.ts'
-import { textOf } from '../../model/thrown-text.ts'
+import { allMessages, textOf } from '../../model/thrown-text.ts'
 import { systemClock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import { awaitAtMost, backOff, pause } from '../../platform/waits.ts'
@@ -63,7 +63,7 @@ export class JobRunner {
         if (await this.#hasClientEnded())
           return this.#logger.warn(
             `${name} stops, because the client has ended`,
-            withShortKeys(this.#zk, { path, why: textOf(error) }, error),
+            withShortKeys(this.#zk, { path, why: allMessages(error, textOf(error)) }, error),
           )
         if (clock.now() - began > RETRY_LONGEST_MS) failures = 0
         const delayMs = backOff(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS)

@@ -1,8 +1,8 @@
 /** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
 
 import { type ConfigurableModuleAsyncOptions, Logger as NestLogger } from '@nestjs/common'
-import { textOf } from '../../model/thrown-text.ts'
-import { type Logger, logLine } from '../../platform/logger.ts'
+import { allMessages, isError, textOf } from '../../model/thrown-text.ts'
+import { allStacks, type Logger, logLine } from '../../platform/logger.ts'
 import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.ts'
 import type { StartOptions } from '../../start/start-options.ts'
 
@@ -50,7 +50,8 @@ function nestLogger(): Logger {
     error(message, fields = {}) {
       const { error } = fields
       // Nest takes the stack as an argument of its own.
-      if (error instanceof Error) nest.error(logLine(message, { ...fields, error: textOf(error) }), error.stack)
+      if (isError(error))
+        nest.error(logLine(message, { ...fields, error: allMessages(error, textOf(error)) }), allStacks(error))
       else nest.error(logLine(message, fields))
     },
   }

@@ -156,6 +156,15 @@ describe('the jobs of a Nest application', () => {
       expect(value).to.nested.include({ 'last.outcome': 'failed' })
     })
 
+    it('logs the errors inside an error, with their stacks', async () => {
+      const inner = new Error('no route')
+      const job = () => Promise.reject(new AggregateError([inner], 'all failed'))
+      await bootOn(1, [jobClass(FleetCron('/schedules/tick', EACH_SECOND), job)])
+      await ensemble.until(() => log.lines.length > 0)
+      expect(log.lines[0]).to.include('error="AggregateError: all failed: no route"')
+      expect(log.stacks[0]).to.include(`caused by ${inner.stack}`)
+    })
+
     it('logs each failure of its recipe, and starts once the cause is gone', async () => {
       const other = await ensemble.client(1, { codec: json })
       await other.create('/schedules', null, { ephemeral: true })

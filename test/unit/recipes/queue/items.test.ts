@@ -228,6 +228,20 @@ describe('the items of a queue', () => {
     })
   })
 
+  it('say as dead letters that the sessions of their workers were lost, and name the last error', async () => {
+    const options = { deliveriesMax: 3 }
+    await queue.put('a')
+    await (await queue.take()).retry({ reason: 'no route' })
+    for (const _ of upTo(2)) {
+      await new Queue(await open(2), '/q', options).take()
+      ensemble.kill(2)
+      await ensemble.restart(2)
+    }
+    await ensemble.run(resultOf(new Queue(zk, '/q', options).take({ timeout: 50_000 })), 100_000)
+    const [{ reason } = { reason: '' }] = await queue.dead()
+    expect(reason).to.match(/^not done in 3 deliveries\. In 2 of them, .* session .* lost.* error was: no route$/)
+  })
+
   describe('count their failures', () => {
     it('so that a handler knows its last attempt, whatever else has ended a delivery', async () => {
       const options = { attempts: 3, backoff: 10 }
