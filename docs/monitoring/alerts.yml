@@ -160,6 +160,13 @@ groups:
           summary: "The oldest waiting item of the queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old."
           runbook_url: docs/troubleshooting.md#queues-and-schedules
 
+      - alert: VivariumQueueItemStuck
+        expr: max by (job, namespace, queue) (vivarium_queue_oldest_running_seconds) > 1800
+        labels: { severity: warning }
+        annotations:
+          summary: "An item of the queue {{ $labels.queue }} has been running for {{ $value | humanizeDuration }}."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
       - alert: VivariumQueuePaused
         expr: max by (job, namespace, queue) (vivarium_queue_paused_seconds) > 3600
         labels: { severity: warning }

@@ -21,6 +21,7 @@ import { type Health, withCause } from '../model/health-causes.ts'
 import type { PeerId } from '../model/ids.ts'
 import { withJsonForm } from '../model/json-form.ts'
 import { type MemberList, toMemberList } from '../model/members/member-entries.ts'
+import type { QueueMeter } from '../model/tree/queue-meter.ts'
 import type { Certificates } from '../platform/auth/client-tls.ts'
 import { rethrowWithCallers } from '../platform/caller.ts'
 import { limitsIn } from '../platform/ignored-options.ts'
@@ -48,8 +49,8 @@ export interface ClientAccess {
   /** @param embedded false for a client in another process */
   channel(embedded?: boolean): Channel
   leaseLost(reason: LeaseLoss): void
-  /** Gives a new peer the meter of clients that it does not open itself. */
-  useBusMeter(meter: BusMeter): void
+  /** Gives a new peer the meters of clients that it does not open itself. */
+  useMeters(buses: BusMeter, queues: QueueMeter): void
   /** Adds the causes of `start()` to the peer's health, and so to its metrics. */
   amendHealth(amend: (health: Health) => Health): void
   /** Calls back once, with the last status. Unlike `status$` it does not load RxJS. */
@@ -90,9 +91,7 @@ export class OpenedPeer extends PeerClass {
     clientAccess.set(this, {
       channel: embedded => this.#channel(undefined, embedded),
       leaseLost: this.#metrics.leaseLost,
-      useBusMeter: meter => {
-        this.#metrics.buses = meter
-      },
+      useMeters: (buses, queues) => void Object.assign(this.#metrics, { buses, queues }),
       amendHealth: amend => void this.#amendments.push(amend),
       onEnded: listener => (peer.lifecycle.ended ? listener(this.status) : void this.#onEnded.push(listener)),
     })
@@ -156,6 +155,7 @@ export class OpenedPeer extends PeerClass {
     internalsOf(zk).service ??= this.#options.service
     internalsOf(zk).leaseLost = this.#metrics.leaseLost
     internalsOf(zk).buses = this.#metrics.buses
+    internalsOf(zk).queues = this.#metrics.queues
     this.#clients.add(zk)
     internalsOf(zk).onClosed(() => this.#clients.delete(zk))
     return zk

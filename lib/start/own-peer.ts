@@ -19,6 +19,7 @@ import { recentStatus } from '../host/status/peer-inspection.ts'
 import { hasCode, ZooKeeperError } from '../model/errors.ts'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.ts'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.ts'
+import { queueMeterOf } from '../model/tree/queue-meter.ts'
 import { systemClock } from '../platform/clock.ts'
 import { rethrowWithRemedy } from '../platform/stopping/cluster-worker.ts'
 import { backOff, onAbort, pause } from '../platform/waits.ts'
@@ -226,7 +227,7 @@ class OwnPeer implements Backend {
   }
 
   readonly #opened = (peer: OpenedPeer): void => {
-    const { channel, leaseLost, useBusMeter, onEnded, amendHealth } = clientAccess.get(peer)!
+    const { channel, leaseLost, useMeters, onEnded, amendHealth } = clientAccess.get(peer)!
     const { pm2, instances, movable, variables, guarded, signal, ended } = this.#dependencies
     const { clock } = this.#channel
     const [openedAt, inUse] = [clock.now(), new AbortController()]
@@ -236,7 +237,7 @@ class OwnPeer implements Backend {
     this.#listen()
     this.#keepingQuorum = instances && keepQuorum(peer, instances, pm2!, guarded, untilEnd)
     internalsOf(this.client).leaseLost = leaseLost
-    useBusMeter(busMeterOf(internalsOf(this.client)))
+    useMeters(busMeterOf(internalsOf(this.client)), queueMeterOf(internalsOf(this.client)))
     this.#channel.settle(channel())
     const replace = (why: string, mayClose?: () => Promise<void>): void => {
       if (clock.now() - openedAt >= REOPEN_MS_MAX) this.#reopenings = 0

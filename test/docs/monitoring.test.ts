@@ -157,6 +157,7 @@ describe('promtool', function () {
       VivariumLeaseLost: { 'vivarium_leases_lost_total{reason="deadline"}': '0x45 1x15' },
       VivariumSettingRefused: { 'vivarium_health_cause{cause="setting-refused"}': '1x60' },
       VivariumQueueBacklog: ofWork('queue_oldest_age_seconds', 601),
+      VivariumQueueItemStuck: ofWork('queue_oldest_running_seconds', 1801),
       VivariumQueuePaused: ofWork('queue_paused_seconds', 3601),
       VivariumDeadLetters: ofWork('queue_dead_items', 1),
       VivariumScheduleFails: ofWork('schedule_consecutive_failures', 1),
@@ -170,6 +171,7 @@ describe('promtool', function () {
       { vivarium_quorum_at_risk: '0x45 1x2 0x15' },
       {
         ...ofWork('queue_oldest_age_seconds', 599),
+        ...ofWork('queue_oldest_running_seconds', 1799),
         ...ofWork('queue_dead_items', 0),
         ...ofWork('queue_paused_seconds', 3599),
       },

@@ -11,6 +11,7 @@ import {
   dueTimeOf,
   endOfDelay,
   isPutBefore,
+  itemOfDelay,
   numberOf,
   type QueueContents,
   queueFigures,
@@ -145,7 +146,26 @@ class WorkIndex {
       yield 1
     }
     const pausedAt = tree.get(joinPath(path, 'paused'))?.ctime
-    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds, pausedAt }
+    const takenAt = taken > delayed + dead ? yield* this.#oldestLockIn(path) : undefined
+    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds, pausedAt, takenAt }
+  }
+
+  /** The names tell which locks are those of parked items, so only the others are read. */
+  *#oldestLockIn(path: string): Steps<number | undefined> {
+    const tree = this.#tree
+    const [taken, dead] = [joinPath(path, 'taken'), tree.childrenOf(joinPath(path, 'dead'))]
+    const delayed = new Set<string>()
+    for (const name of tree.childrenOf(joinPath(path, 'delayed'))) {
+      delayed.add(itemOfDelay(name))
+      yield 2
+    }
+    let oldest: number | undefined
+    for (const name of tree.childrenOf(taken)) {
+      const lock = dead.has(name) || delayed.has(name) ? undefined : tree.get(joinPath(taken, name))
+      if (lock?.owner !== undefined) oldest = Math.min(oldest ?? lock.ctime, lock.ctime)
+      yield lock === undefined ? 2 : READ_COST
+    }
+    return oldest
   }
 
   /** The names give the order of the items, so few znodes are read. */

@@ -4,15 +4,13 @@
  * - The route checks no credentials, so it names only what a client without credentials may read.
  * - All others share the label `other`, with their sum or their worst value. So the alerts cover them too.
  */
+
 import type { DataTree } from '../../core/tree/data-tree.ts'
 import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.ts'
 import type { Acl } from '../../model/tree/acl.ts'
+import { LABEL, NAMED_MAX, OTHER } from '../../model/tree/queue-meter.ts'
 import { type Reading, value } from '../metrics/readings.ts'
 import { type Indexed, isReadable, readWork, type WorkClock } from './work-index.ts'
-
-const NAMED_MAX = 100
-/** A label reaches the text of alerts, which a direction control would reorder. */
-const LABEL = /^\P{Bidi_Control}{1,255}$/u
 
 export async function workReadings(
   tree: DataTree,
@@ -40,13 +38,15 @@ function labelled<Figures extends { readonly path: string }>(
     if (named.length < NAMED_MAX && mayName(recipe)) named.push([recipe.figures.path, [recipe.figures]])
     else others.push(recipe.figures)
   }
-  return others.length > 0 ? [...named, ['other', others]] : named
+  return others.length > 0 ? [...named, [OTHER, others]] : named
 }
 
 function* queueReadings(queue: string, all: readonly InspectedQueue[], now: number): Generator<Reading> {
   for (const state of ['waiting', 'running', 'delayed', 'dead'] as const)
     yield value(`vivarium_queue_${state}_items`, combined(all, state, sum)!, { queue })
   yield value('vivarium_queue_oldest_age_seconds', combined(all, 'oldestMs', Math.max)! / 1000, { queue })
+  const takenAt = combined(all, 'takenAt', Math.min) ?? now
+  yield value('vivarium_queue_oldest_running_seconds', Math.max(0, now - takenAt) / 1000, { queue })
   const pausedAt = combined(all, 'pausedAt', Math.min)
   // A pause never reads 0, even if the leader's clock is ahead.
   yield value('vivarium_queue_paused_seconds', pausedAt === undefined ? 0 : Math.max(1, now - pausedAt) / 1000, {

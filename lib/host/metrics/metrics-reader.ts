@@ -1,17 +1,19 @@
 /**
  * Builds the result of `peer.metrics()` in the application's thread: the peer's readings, its status and health, the
- * runtime of this thread, and lost leases. Status and health are included even if the peer has failed or its thread
- * does not respond.
+ * runtime of this thread, and what its clients count. Status and health are included even if the peer has failed or
+ * its thread does not respond.
  */
 import type { BusMeter, BusReport } from '../../client/session/bus-meter.ts'
 import type { LeaseLoss } from '../../client/session/client-internals.ts'
 import { type Health, healthCodes } from '../../model/health-causes.ts'
+import { QueueMeter } from '../../model/tree/queue-meter.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { RunningPeer } from '../running-peer.ts'
 import type { StatusReport } from '../status/status-report.ts'
 import type { Metrics } from './catalog.ts'
 import { checkMetricsOptions, type MetricsOptions } from './metrics-options.ts'
 import { prometheusText } from './prometheus-text.ts'
+import { queueReadings, queuesNamedIn } from './queue-readings.ts'
 import { metricsOf, type Reading, value } from './readings.ts'
 import { RuntimeMeter } from './runtime-meter.ts'
 
@@ -22,6 +24,7 @@ const ROLES = ['looking', 'following', 'leading', 'observing'] as const
 
 export class MetricsReader {
   buses: BusMeter
+  queues = new QueueMeter()
   readonly #peer: Source
   readonly #health: () => Health
   readonly #runtime: RuntimeMeter
@@ -45,16 +48,14 @@ export class MetricsReader {
   async read(options: MetricsOptions): Promise<Metrics | string> {
     checkMetricsOptions(options, OPTION_NAMES)
     const { reports } = this.#peer
-    const [ofPeer] = await Promise.all([this.#peer.readings(), reports?.refresh()])
+    const [ofPeer = []] = await Promise.all([this.#peer.readings(), reports?.refresh()])
     const read = () => statusReadings(this.#peer.status(), this.#health())
     const ofStatus = reports?.recent(read) ?? read()
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
     )
-    return formatted(
-      [...ofStatus, ...lost, ...busReadings(this.buses), ...this.#runtime.read(), ...(ofPeer ?? [])],
-      options,
-    )
+    const ofClients = [...lost, ...busReadings(this.buses), ...queueReadings(this.queues, queuesNamedIn(ofPeer))]
+    return formatted([...ofStatus, ...ofClients, ...this.#runtime.read(), ...ofPeer], options)
   }
 }
 
@@ -62,11 +63,15 @@ export class MetricsReader {
 export function healthMetrics(
   health: Health,
   buses: BusMeter,
+  ofQueues: readonly Reading[],
   service: string | undefined,
   options: MetricsOptions,
 ): Metrics | string {
   checkMetricsOptions(options, OPTION_NAMES)
-  return formatted([...serviceReadings(service), ...healthReadings(health), ...busReadings(buses)], options)
+  return formatted(
+    [...serviceReadings(service), ...healthReadings(health), ...busReadings(buses), ...ofQueues],
+    options,
+  )
 }
 
 function formatted(readings: Iterable<Reading>, options: MetricsOptions): Metrics | string {

@@ -155,6 +155,8 @@ export interface InspectedQueue {
   readonly dead: number
   /** The age of the oldest waiting item, or 0. */
   readonly oldestMs: number
+  /** When the oldest running item was taken. Only a peer reads it. */
+  readonly takenAt?: number | undefined
   /** Absent unless the queue is paused. */
   readonly pausedAt?: number | undefined
 }

@@ -19,6 +19,11 @@ export function endOfDelay(name: string): number {
   return Number(name.slice(0, TIME_DIGITS))
 }
 
+/** The item of the delay with this name. */
+export function itemOfDelay(name: string): string {
+  return name.slice(TIME_DIGITS + 1)
+}
+
 /** When an item that was put with a delay became due. Any other item has waited since its `ctime`. */
 export function dueTimeOf(entry: string): number | undefined {
   const digits = entry.length > PREFIX_LENGTH + TIME_DIGITS ? DELAYED_PUT.exec(entry)?.[1] : undefined
@@ -44,6 +49,8 @@ export interface QueueContents {
   readonly delayEnds: readonly number[]
   /** Since when the oldest item without a lock has waited. Infinite if there is none. */
   readonly oldest: number
+  /** The `ctime` of the oldest lock of a running item. */
+  readonly takenAt?: number | undefined
   /** The `ctime` of the znode `paused`, if it exists. */
   readonly pausedAt?: number | undefined
 }
@@ -66,6 +73,7 @@ export function queueFigures(path: string, contents: QueueContents, now: number)
     delayed: delayed - due,
     dead,
     oldestMs: Math.max(0, now - oldest),
+    ...(contents.takenAt !== undefined && { takenAt: contents.takenAt }),
     ...(contents.pausedAt !== undefined && { pausedAt: contents.pausedAt }),
   }
 }

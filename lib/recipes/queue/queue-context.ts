@@ -17,6 +17,8 @@ export interface QueueContext extends QueueRules {
   /** The name under which others see this taker. */
   readonly name: string
   readonly finishes: SharedFinishes
+  /** The path of the queue with the client's chroot, as metrics name it. */
+  readonly fullPath: string
 }
 
 /** Runs one step of a long call within its limits. */

@@ -28,6 +28,7 @@ import { ZooKeeperError } from '../../model/errors.ts'
 import type { HealthCause } from '../../model/health-causes.ts'
 import type { PeerId } from '../../model/ids.ts'
 import type { Random } from '../../model/random.ts'
+import { QueueMeter } from '../../model/tree/queue-meter.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { PoolSampler } from '../../platform/pool-sampler.ts'
 import { attachBusNetwork } from '../../platform/transport/bus-network.ts'
@@ -94,7 +95,7 @@ export class VirtualPeer {
   #starting: AbortController | undefined
   #embedding: Embedding | undefined
   #host: PeerHost | undefined
-  #buses = new BusMeter()
+  #meters = { buses: new BusMeter(), queues: new QueueMeter() }
   #opened: OpenedPeer | undefined
 
   constructor(id: PeerId, dependencies: VirtualPeerDependencies) {
@@ -181,8 +182,8 @@ export class VirtualPeer {
     this.#host = host
     void startAutopilot(host, resolved)
     this.#opened = new OpenedPeer(peer, resolved)
-    this.#buses = new BusMeter()
-    clientAccess.get(this.#opened)!.useBusMeter(this.#buses)
+    this.#meters = { buses: new BusMeter(), queues: new QueueMeter() }
+    clientAccess.get(this.#opened)!.useMeters(this.#meters.buses, this.#meters.queues)
     return peer
   }
 
@@ -202,11 +203,11 @@ export class VirtualPeer {
         `peer ${this.id} does not run${process?.paused ? ': it is paused' : ''}`,
       )
     const channel = host.parts.channels.channel({ identities: options?.identities })
-    const buses = this.#buses
+    const meters = this.#meters
     const opening = openClient(gated(channel, process), options, this.#dependencies.random)
     // The caller gets the error.
     opening.then(
-      client => Object.assign(internalsOf(client), { buses }),
+      client => Object.assign(internalsOf(client), meters),
       () => undefined,
     )
     return opening

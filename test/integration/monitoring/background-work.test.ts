@@ -1,6 +1,6 @@
 /** The metrics of queues and schedules, as a member reports them that runs none of the work. */
 import { expect } from 'chai'
-import { type Client, digestOf, json, op } from '../../../lib/index.ts'
+import { type Client, digestOf, json, type MetricLabels, op } from '../../../lib/index.ts'
 import { Queue, Schedule, type ScheduledJob, type ScheduleOptions } from '../../../lib/recipes/index.ts'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 
@@ -77,6 +77,69 @@ describe('the metrics of background work (O9)', function () {
     for (const path of ['/a', '/b/q', '/c/q/entries']) await zk.setAcl(path, acl)
     expect((await ofQueue('other'))[0]).to.equal(5)
     expect(await ofQueue('/.*')).to.deep.equal([])
+  })
+
+  it('say for how long the oldest item has been running, whatever is parked', async () => {
+    const queue = new Queue(zk, '/mails')
+    const running = async () => Math.floor((await figures('queue', '/mails')).get('oldest_running_seconds')!)
+    await queue.putAll(['dead', 'delayed', 'first', 'second'])
+    await (await queue.take()).fail('no')
+    await (await queue.take()).retry({ delay: 600_000 })
+    await ensemble.advance(10_000)
+    expect(await running()).to.equal(0)
+    const first = await queue.take()
+    await ensemble.advance(20_000)
+    await queue.take()
+    await ensemble.advance(5000)
+    expect(await running()).to.equal(25)
+    await first.done()
+    expect(await running()).to.equal(5)
+  })
+
+  describe('of the takers of an instance', () => {
+    /** Done, failed, all deliveries, and their whole seconds. */
+    async function counts(label: string, id = 1): Promise<number[]> {
+      await ensemble.advance(50)
+      const metrics = await ensemble.peers.get(id)!.metrics()
+      const own = <Sample extends { labels: MetricLabels }>({ samples }: { samples: readonly Sample[] }) =>
+        samples.filter(({ labels: { queue } }) => queue === label)
+      const totals = [metrics.vivarium_queue_done_total, metrics.vivarium_queue_failed_total].flatMap(own)
+      const runs = own(metrics.vivarium_queue_run_duration_seconds)
+      return [...totals.map(({ value }) => value), ...runs.flatMap(({ count, sum }) => [count, Math.floor(sum)])]
+    }
+
+    it('count each delivery by its end, and begin at 0', async () => {
+      await zk.create('/shop')
+      const queue = new Queue(zk.chroot('/shop'), '/mails', { backoff: 0 })
+      const taking = queue.take()
+      expect(await counts('/shop/mails')).to.deep.equal([0, 0, 0, 0])
+      await queue.put('old', { key: 'a' })
+      await (await taking).postpone(0)
+      await (await queue.take()).retry({ delay: 1 })
+      await (await queue.take()).lease.release()
+      await (await queue.take()).done([op.delete('/missing')]).catch(() => undefined)
+      const slow = await queue.take()
+      await queue.put('new', { key: 'a' })
+      await ensemble.advance(90_000)
+      await slow.done()
+      await (await queue.take()).fail('no')
+      expect([await counts('/shop/mails'), await counts('/shop/mails', 2)]).to.deep.equal([[1, 4, 6, 90], []])
+      const { buckets } = (await ensemble.peers.get(1)!.metrics()).vivarium_queue_run_duration_seconds.samples[0]!
+      expect(buckets).to.deep.include.members([
+        { le: 60, count: 5 },
+        { le: 300, count: 6 },
+      ])
+    })
+
+    it('do not name a queue that an ACL hides, and move no count between labels', async () => {
+      const queue = new Queue(zk, '/mails')
+      await queue.putAll([1, 2, 3])
+      for (const _ of [1, 2]) await (await queue.take()).done()
+      expect(await counts('/mails')).to.deep.equal([2, 0, 2, 0])
+      await zk.setAcl('/mails', [{ scheme: 'digest', id: digestOf('alice:secret'), perms: 31 }])
+      await (await queue.take()).done()
+      expect([await counts('/mails'), await counts('other')]).to.deep.equal([[], [1, 0, 1, 0]])
+    })
   })
 
   it('say for how long a queue has been paused', async () => {
