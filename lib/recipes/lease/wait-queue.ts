@@ -6,6 +6,7 @@
 import { internalsOf } from '../../client/session/client-internals.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { createContender, createContenders, type OwnContender } from './contender.ts'
+import { admitsFreshly } from './fresh-refusal.ts'
 import { KnownContenders, type WaitQueue } from './known-contenders.ts'
 import { Lease } from './lease.ts'
 import { PerPath } from './per-path.ts'
@@ -111,8 +112,8 @@ export function isFirst(
 }
 
 /** Whether a new contender would have the grant. */
-export function admits(zk: AnyClient, session: object, queue: WaitQueue, signal: AbortSignal): Promise<boolean> {
-  return withKnown(zk, session, queue, known => known.admits(queue.label, signal))
+export function admits(zk: AnyClient, owner: object, queue: WaitQueue, signal: AbortSignal): Promise<boolean> {
+  return withKnown(zk, owner, queue, known => known.admits(queue.label, signal))
 }
 
 async function leaveAfter(beforeLeaving: () => Promise<void>, contender: OwnContender): Promise<void> {
@@ -130,7 +131,7 @@ export function tryGrant(
   const internals = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
     const session = await internals.nextSession({ signal })
-    if (!(await admits(zk, session, queue, signal))) return undefined
+    if (!(await admitsFreshly(zk, session, signal, owner => admits(zk, owner, queue, signal)))) return undefined
     return contendOnce(zk, queue, data, signal, async contender =>
       (await isFirst(zk, queue, contender, signal)) ? new Lease({ zk, ...contender }) : undefined,
     )

@@ -10,6 +10,7 @@ import { badArguments } from '../../client/values/client-options.ts'
 import { joinPath, nameOf } from '../../model/tree/path.ts'
 import { isWhole } from '../../platform/option-checks.ts'
 import { FastPath } from '../lease/fast-path.ts'
+import { admitsFreshly } from '../lease/fresh-refusal.ts'
 import type { Lease } from '../lease/lease.ts'
 import { PerPath } from '../lease/per-path.ts'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.ts'
@@ -192,23 +193,24 @@ export class Semaphore {
   async #try(wanted: number, signal: AbortSignal): Promise<Lease | undefined> {
     const session = await internalsOf(this.#zk).nextSession({ signal })
     await this.#permits.agreement(signal)
-    if (!(await this.#withWaiters(session, waiters => waiters.admits(wanted, signal)))) return undefined
+    const admits = (owner: object) => this.#withWaiters(session, waiters => waiters.admits(wanted, signal), owner)
+    if (!(await admitsFreshly(this.#zk, session, signal, admits))) return undefined
     return contendOnce(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
       if (!(await this.#withWaiters(contender.session, waiters => waiters.serves(contender, signal)))) return undefined
       return this.#permits.take({ contender, wanted, name: this.#name, isServed: true }, signal)
     })
   }
 
-  #withWaiters<R>(session: HeldSession, work: (waiters: PermitWaiters) => Promise<R>): Promise<R> {
+  #withWaiters<R>(
+    session: HeldSession,
+    work: (waiters: PermitWaiters) => Promise<R>,
+    owner: object = session,
+  ): Promise<R> {
     const zk = this.#zk
     const layout = { queue: this.#queue, leases: this.#permits.leases, total: this.#total }
     // Objects that disagree on the total must not share their counts.
     const path = `${this.path}\0${this.#total}`
-    return permitWaiters.use(
-      { zk, owner: session, path },
-      unused => new PermitWaiters(zk, session, layout, unused),
-      work,
-    )
+    return permitWaiters.use({ zk, owner, path }, unused => new PermitWaiters(zk, session, layout, unused), work)
   }
 }
 

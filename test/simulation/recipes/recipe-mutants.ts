@@ -16,6 +16,7 @@ import { aborted } from '../../../lib/platform/waits.ts'
 import { IdBlocks } from '../../../lib/recipes/counters/id-blocks.ts'
 import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.ts'
 import { Lease } from '../../../lib/recipes/lease/lease.ts'
+import { PerPath } from '../../../lib/recipes/lease/per-path.ts'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.ts'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.ts'
 import { ScheduleExpression } from '../../../lib/recipes/schedule/schedule-expression.ts'
@@ -184,6 +185,25 @@ export const recipeMutants: readonly RecipeMutant[] = [
         return { ...step, path, options: { ...step.options, sequential: false } }
       })
     },
+  },
+  {
+    name: 'tryAcquire refuses without a sync',
+    rows: ['K27'],
+    scenario: {
+      ...lock,
+      clients: 2,
+      pipelining: 1,
+      voters: 5,
+      networkMs: 10,
+      faultEveryMs: undefined,
+      durationMs: 60_000,
+    },
+    apply: () =>
+      replaceMethod(PerPath.prototype, 'use', use => {
+        return function (this: PerPath<unknown>, ...given: Parameters<typeof use>) {
+          return (given[0].path === '/' ? Promise.resolve({}) : use.apply(this, given)) as Promise<never>
+        }
+      }),
   },
   {
     name: 'a semaphore without waiters takes permits by an old count',
