@@ -259,6 +259,7 @@ export const peerMessages: ByKind<PeerMessage> = {
   upToDate: fc.record({ kind: kind('upToDate'), committed: zxid }),
   ack: fc.record({ kind: kind('ack'), zxid }),
   commit: fc.record({ kind: kind('commit'), zxid }),
+  leaderAck: fc.record({ kind: kind('leaderAck'), zxid, committed: zxid }),
   ping: fc.record(
     { kind: kind('ping'), number: uint32, heard: uint32, lagging: fc.array(peerId, { minLength: 1 }) },
     { requiredKeys: ['kind', 'number', 'heard'] },
@@ -279,6 +280,7 @@ export const peerMessages: ByKind<PeerMessage> = {
       cxid: uint53,
       identities,
       local: fc.constant(true as const),
+      durable: fc.constant(true as const),
       request: forwardedRequest,
     },
     { requiredKeys: ['kind', 'session', 'cxid', 'identities', 'request'] },

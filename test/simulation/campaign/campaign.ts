@@ -24,6 +24,7 @@ export class Campaign {
   #runs = 0
   #events = 0
   #commits = 0
+  #earlyCommits = 0
   #changes = 0
   #stranded = 0
   #answered = 0
@@ -72,6 +73,7 @@ export class Campaign {
     this.#runs += 1
     this.#events += events
     this.#commits += commits
+    this.#earlyCommits += result.earlyCommits ?? 0
     this.#changes += result.changes ?? 0
     if (result.stranded) this.#stranded += 1
     this.#answered += answered
@@ -93,7 +95,7 @@ export class Campaign {
     const perCpuSecond =
       this.#cpuMs > 0 ? `, ${Math.round((this.#events / this.#cpuMs) * 1000)} for each second of processor time` : ''
     const lines = [
-      `\n${this.#title}${this.#runs} runs, ${this.#events} events, ${Math.round(this.#virtualMs / 1000)} s of virtual time, ${this.#commits} commits, ${this.#answered} answers`,
+      `\n${this.#title}${this.#runs} runs, ${this.#events} events, ${Math.round(this.#virtualMs / 1000)} s of virtual time, ${this.#commits} commits (${this.#earlyCommits} early), ${this.#answered} answers`,
       `${seconds.toFixed(1)} s, ${Math.round(this.#events / seconds)} events/s${perCpuSecond}`,
       `${this.#caused} faults: ${this.#faultKinds.map(kind => `${kind} ${this.#faults.get(kind) ?? 0}`).join(', ')}`,
       ...(this.#changes > 0 ? [`${this.#changes} changes of voters, ${this.#stranded} runs stranded`] : []),

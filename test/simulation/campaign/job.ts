@@ -24,6 +24,7 @@ import {
 } from '../recipes/recipe-scenario.ts'
 import { run } from '../run.ts'
 import { asBefore, changeScenario, modes, type Scenario, type ScenarioChange, scenarioOf } from '../scenario.ts'
+import { withEarlyCommits } from './early-commits.ts'
 import { seek } from './seek.ts'
 
 export interface Job {
@@ -51,11 +52,16 @@ export interface JobResult extends Outcome {
   readonly job: Job
   /** Only for runs of the core alone (coverage.ts). */
   readonly coverage?: ReadonlyMap<string, number>
+  readonly earlyCommits?: number
   /** Processor time of the process that ran the job. */
   readonly cpuMs?: number
 }
 
-export async function runJob(job: Job, trace?: (line: string) => void): Promise<JobResult> {
+export function runJob(job: Job, trace?: (line: string) => void): Promise<JobResult> {
+  return withEarlyCommits(() => runAtDepth(job, trace))
+}
+
+async function runAtDepth(job: Job, trace?: (line: string) => void): Promise<JobResult> {
   const { seed, eventsMax } = job
   if (job.depth === 'fleet') return { job, ...(await runSeed(seed, trace)) }
   const given = { eventsMax, ...(trace === undefined ? {} : { trace }) }

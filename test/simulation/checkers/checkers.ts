@@ -20,7 +20,8 @@ import { ReconfigurationChecker } from './reconfiguration.ts'
 import { RecoveryChecker } from './recovery.ts'
 import { SessionChecker } from './sessions.ts'
 import { Silences } from './silences.ts'
-import { StallChecker } from './stalls.ts'
+import { EarlyCommitChecker } from './staleness/early-commit.ts'
+import { StallChecker } from './staleness/stalls.ts'
 import { StateChecker } from './state.ts'
 import { checkSteadyStep } from './steady/steady-steps.ts'
 
@@ -55,6 +56,7 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new DeposedChecker(ledger),
     new StatChecker(ledger),
     new StallChecker(ledger),
+    new EarlyCommitChecker(ledger),
     ...(world.options.spares === undefined ? [] : [new ReconfigurationChecker(ledger), new AdmissionChecker(ledger)]),
     // The tree of the search starts its versions at 0.
     ...(world.options.seed % SEARCHED_EVERY === 0 && !world.options.nearEnds ? [new CallHistory(world)] : []),

@@ -114,6 +114,15 @@ export class LinkChecker implements WorldObserver {
         }
         said.committed = message.zxid
         return
+      case 'leaderAck':
+        if (said.history === undefined || isAfter(message.zxid, said.history))
+          throw new Violation('Z16', `peer ${peer.id} acknowledges ${formatZxid(message.zxid)}, which it has not sent`)
+        if (!peer.disk.covers(message.zxid))
+          throw new Violation('Z17', `peer ${peer.id} acknowledges ${formatZxid(message.zxid)}, which its disk lacks`)
+        if (said.committed === undefined || isAfter(said.committed, message.committed))
+          throw new Violation('Z16', `peer ${peer.id} sends its acknowledgement with an outdated commit point`)
+        said.committed = message.committed
+        return
       case 'ackNewLeader':
         this.#ackNewLeader(peer, link, message.epoch)
         said.acked = this.#ledger.record(peer.id).newLeader!.zxid

@@ -2,6 +2,7 @@
 import { accessMutants } from './access.ts'
 import { diskMutants } from './disks.ts'
 import { durabilityMutants } from './durability.ts'
+import { earlyCommitMutants } from './early-commit.ts'
 import { electionMutants } from './elections.ts'
 import { emptyDiskMutants } from './empty-disks.ts'
 import { failoverMutants } from './failover.ts'
@@ -42,4 +43,5 @@ export const mutants: readonly Mutant[] = [
   ...weightMutants,
   ...memberMutants,
   ...steadyStateMutants,
+  ...earlyCommitMutants,
 ]

@@ -82,7 +82,7 @@ export const requestMutants: readonly Mutant[] = [
     apply: () =>
       replaceMethod(LeaderSynchronization.prototype, 'activate', activate => {
         return function (this: LeaderSynchronization, learner) {
-          learner.joinedAt = ZERO
+          if (!learner.votes) learner.upToDateAt = ZERO
           activate.call(this, learner)
         }
       }),

@@ -46,7 +46,7 @@ console.log(
   `small scope ${JSON.stringify(scope)}, seed ${seed}${mutant === undefined ? '' : `, mutant: ${mutant.name}`}: ` +
     `${found.states} states${found.complete ? ', all there are' : ''} by ${found.steps} steps, ${found.localStates} states of single peers (${found.checkedSteps} steps taken by two ways), ` +
     `up to ${found.deepest} events deep; acknowledged in ${seen.acknowledged}, a second epoch in ${seen.epochs}, ` +
-    `a crash in ${seen.crashed}, cut in ${seen.cut}; ` +
+    `a crash in ${seen.crashed}, cut in ${seen.cut}, an early commit in ${seen.early}; ` +
     (changes > 0
       ? `four voters in ${seen.grown}, three again in ${seen.shrunk}, a joint election in ${seen.interrupted}; `
       : '') +

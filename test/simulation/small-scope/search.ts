@@ -6,7 +6,9 @@
  * - The search ends with the first violation and the events that lead to it, or when enough states or all of them are
  *   seen.
  */
+
 import { createHash } from 'node:crypto'
+import { isAfter } from '../../../lib/model/zxid.ts'
 import { SeededRandom } from '../../../lib/testing/seeded-random.ts'
 import { check } from './checks.ts'
 import { LocalStates } from './local-states.ts'
@@ -37,6 +39,8 @@ export interface SearchResult {
   /** The number of states with each of these properties. */
   readonly seen: {
     readonly acknowledged: number
+    /** A follower has applied more than its leader has committed. */
+    readonly early: number
     readonly epochs: number
     readonly crashed: number
     readonly cut: number
@@ -69,7 +73,7 @@ export function search({ scope, states: wanted, seed, all = false }: SearchOptio
   const world = new SmallWorld(locals)
   const random = new SeededRandom(seed, 'small scope')
   const known = new Set<number>()
-  const seen = { acknowledged: 0, epochs: 0, crashed: 0, cut: 0, grown: 0, shrunk: 0, interrupted: 0 }
+  const seen = { acknowledged: 0, early: 0, epochs: 0, crashed: 0, cut: 0, grown: 0, shrunk: 0, interrupted: 0 }
   let steps = 0
   let deepest = 0
   let complete = false
@@ -99,6 +103,14 @@ export function search({ scope, states: wanted, seed, all = false }: SearchOptio
     check(state)
     const { ghost, left, cut } = state
     if (ghost.asked.some(({ session }) => session !== undefined)) seen.acknowledged += 1
+    const statuses = state.peers.flatMap(({ local }) => local?.status ?? [])
+    const leaders = statuses.filter(({ role, serving }) => role === 'leading' && serving)
+    if (
+      leaders.some(({ epoch, committed }) =>
+        statuses.some(each => each.epoch === epoch && isAfter(each.applied, committed)),
+      )
+    )
+      seen.early += 1
     if (ghost.leaders.length > 1) seen.epochs += 1
     if (left.crashes < scope.crashes) seen.crashed += 1
     if (cut !== undefined) seen.cut += 1

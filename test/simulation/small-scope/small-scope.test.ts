@@ -17,7 +17,10 @@ describe('small scope', () => {
     const { status, said } = search('--states', '5000')
     expect(said).to.match(/: 50\d\d states/)
     expect(status, said).to.equal(0)
-    const counts = /acknowledged in (\d+), a second epoch in (\d+), a crash in (\d+), cut in (\d+)/.exec(said)!
+    const counts =
+      /acknowledged in (\d+), a second epoch in (\d+), a crash in (\d+), cut in (\d+), an early commit in (\d+)/.exec(
+        said,
+      )!
     for (const count of counts.slice(1)) expect(Number(count)).to.be.greaterThan(20)
   })
 

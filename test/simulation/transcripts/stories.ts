@@ -34,13 +34,30 @@ export const stories: readonly Story[] = [
     about: `The client is connected to peer 1, and peer 3 leads.
 
 - A peer acknowledges a proposal when it is on its disk.
-- The leader commits when a majority has it on disk.
-- Peer 1 answers when it has applied the transaction itself.`,
+- So does the leader, with \`leaderAck\`. A follower and the leader are a majority of three, so the follower commits.
+- Peer 1 answers after one round trip. The leader commits when an acknowledgement arrives, and sends no COMMIT.`,
     play() {
       const { script, recorder, client } = begin()
       return recorder.linesOf(() => {
         script.answered(client.write('/a'))
+        script.run(10)
       })
+    },
+  },
+  {
+    title: 'A write with five voters',
+    about: `The client is connected to peer 1, and peer 5 leads.
+
+- A follower and the leader are no majority of five, so only the leader knows when to commit.
+- Peer 1 answers after two round trips, as in ZooKeeper.`,
+    play() {
+      const script = new Script(5, { networkMs: 0, diskMs: 0 })
+      const recorder = new Recorder(script.world)
+      for (const peer of script.world.peers.values()) peer.start()
+      script.serving(1, 2, 3, 4, 5)
+      const client = script.client(1)
+      script.run(10)
+      return recorder.linesOf(() => script.answered(client.write('/a')))
     },
   },
   {

@@ -21,6 +21,7 @@ const messages = [
   'upToDate',
   'ack',
   'commit',
+  'leaderAck',
   'ping',
   'pong',
   'diverged',

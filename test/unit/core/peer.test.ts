@@ -94,11 +94,12 @@ describe('peer', () => {
     const proposed = step({ kind: 'clientAttached', client: 1 as ClientId, attachment })
     expect(proposed.map(each => each.kind)).to.deep.equal(['append', 'send'])
     expect(step({ kind: 'close' })).to.deep.equal([])
-    expect(step({ kind: 'logged', op: op(4), zxid: zxid(1, 1) })).to.deep.equal([])
+    expect(step({ kind: 'logged', op: op(4), zxid: zxid(1, 1) })).to.deep.equal([
+      { kind: 'send', link, message: { kind: 'leaderAck', zxid: zxid(1, 1), committed: ZERO } },
+    ])
     const last = hear({ kind: 'ack', zxid: zxid(1, 1) })
-    expect(last.map(each => each.kind)).to.deep.equal(['send', 'attached', 'stop'])
-    expect(last[0]).to.deep.equal({ kind: 'send', link, message: { kind: 'commit', zxid: zxid(1, 1) } })
-    expect(last[2]).to.deep.equal({ kind: 'stop', error: undefined })
+    expect(last.map(each => each.kind)).to.deep.equal(['attached', 'stop'])
+    expect(last[1]).to.deep.equal({ kind: 'stop', error: undefined })
   })
 
   it('D9: does not start from a tree of which a znode below /zookeeper/ is missing, if its checkpoint counted those', () => {

@@ -147,13 +147,13 @@ describe('a queue', () => {
       const codes = await Promise.all(sizes.map((size, n) => resultOf(queues[n % 3]!.putAll(upTo(size)))))
       const accepted = sizes.filter((_, n) => codes[n] !== 'QUEUE_FULL').reduce((sum, size) => sum + size, 0)
       expect([accepted, await new Queue(zk, '/q').size()]).to.deep.equal([sizeMax, sizeMax])
-      expect(await zk.getChildren('/q/puts')).to.deep.equal([])
+      expect(await zk.getChildren('/q/puts', { fresh: true })).to.deep.equal([])
     })
 
   it('keeps the order of puts that are not awaited', async () => {
     const queue = new Queue(await clientOf(1), '/q')
     await Promise.all(upTo(120).map(n => queue.put(n)))
-    const names = await zk.getChildren('/q/entries')
+    const names = await zk.getChildren('/q/entries', { fresh: true })
     const items = await Promise.all(names.map(name => zk.get(`/q/entries/${name}`)))
     expect(items.map(({ value }) => value)).to.deep.equal(upTo(120))
   })

@@ -4,14 +4,15 @@ import { openEnsemble } from '../../../lib/testing/index.ts'
 
 describe('a queue whose client renews its session', () => {
   it('K7: does not repeat an unanswered put in the next session', async () => {
-    await using ensemble = await openEnsemble(3, { peer: { tickMs: 200 } })
+    // Among five voters, the leader applies the put before the follower can answer.
+    await using ensemble = await openEnsemble(5, { peer: { tickMs: 200 } })
     const leader = ensemble.leader()!
-    const follower = (leader % 3) + 1
+    const follower = (leader % 5) + 1
     const zk = await ensemble.client(follower, { onExpiry: 'renew', sessionTimeoutMs: 1000, timeout: 500 })
     const entries = () => ensemble.peers.get(leader)!.view.get('/queue/entries')?.stat.numChildren
     const put = new Queue(zk, '/queue').put(Uint8Array.of(1), { timeout: 60_000 }).catch(error => error)
     await ensemble.until(() => entries() === 1)
-    ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
+    ensemble.partition([[1, 2, 3, 4, 5].filter(id => id !== follower)])
     // The call times out, and the process stalls in the back-off before the retry.
     await ensemble.advance(500)
     ensemble.pause(follower)

@@ -42,7 +42,7 @@ describe('sessions', () => {
         script.until('the close is in flight to 1', () => held.waiting)
         script.crash(1)
         held.release()
-        script.reached('the others have closed it', where(script, '/mine').length === 0)
+        script.until('the others have closed it', () => where(script, '/mine').length === 0)
         const writer = script.client(2)
         script.writes(writer, 12)
         const since = script.recording.event
@@ -64,8 +64,10 @@ describe('sessions', () => {
       const script = Script.begin(3)
       const sessionClient = new SessionClient(script, 1)
       script.answered(sessionClient.create('/before'))
+      script.all('all have the ephemeral', ({ core }) => core!.replica.tree.has('/before'))
+      script.run(10)
       // Nothing is committed meanwhile, so the leader must take pending requests into account.
-      const held = [1, 2].map(id => script.holdLink(id, 3, ['ack']))
+      const held = [1, 2].flatMap(id => [script.holdLink(id, 3, ['ack']), script.holdDisk(id, 'append')])
       const closing = sessionClient.ask({ kind: 'closeSession' })
       const late = sessionClient.create('/late')
       script.until(
@@ -93,6 +95,7 @@ describe('sessions', () => {
       const sessionClient = new SessionClient(script, 1, { timeoutMs: 400 })
       const { session } = sessionClient
       const held = script.holdLink(1, 3, ['request'])
+      const disk = script.holdDisk(1, 'append')
       const call = sessionClient.create('/late')
       sessionClient.silent = true
       // Peer 1 is silent on the link, but for less time than the leader tolerates.
@@ -100,6 +103,7 @@ describe('sessions', () => {
       script.reached('the creation is in flight', held.waiting && answerOf(call) === 'none')
       script.reached('1 is still a follower', script.status(1).role === 'following')
       held.release()
+      disk.release()
       script.until('it ends', () => call.outcome !== undefined)
       script.demand('S4', `it is refused: ${answerOf(call)}`, answerOf(call) !== 'created')
       script.run(500)

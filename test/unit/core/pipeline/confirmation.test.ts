@@ -15,14 +15,14 @@ describe('a peer whose process has stalled', () => {
     world.lead()
     session = world.attachNew(1)
   })
-  const answer = (question: number, committed: Zxid): boolean => {
+  const answer = (question: number, proposed: Zxid): boolean => {
     const { session } = world.asked[question]!
-    const message: Revalidated = { kind: 'revalidated', session, valid: false, proposed: committed }
-    return world.pipeline.attachments.confirmation.answered(message, committed)
+    const message: Revalidated = { kind: 'revalidated', session, valid: false, proposed }
+    return world.pipeline.attachments.confirmation.answered(message)
   }
   const applied = (): void => world.pipeline.confirm(world.last, world.now)
 
-  it('C20: answers a read once the leader has confirmed and its commits are applied', () => {
+  it('C20: answers a read once the leader has confirmed and its last proposal is applied', () => {
     world.pipeline.stalled(world.now)
     world.ask(1, 1, read)
     applied()
@@ -95,7 +95,7 @@ describe('a peer whose process has stalled', () => {
 
   it('passes on the answers to the revalidations of its clients', () => {
     const message: Revalidated = { kind: 'revalidated', session, valid: true, proposed: world.last }
-    expect(world.pipeline.attachments.confirmation.answered(message, world.last)).to.equal(false)
+    expect(world.pipeline.attachments.confirmation.answered(message)).to.equal(false)
   })
 
   it('counts half the time between two heartbeats as a stall, and at least 100 ms', () => {

@@ -66,11 +66,39 @@ describe('the writes that the store may lack', () => {
   it('make a leader upload for its follower, or answer at once', () => {
     const leader = new Member('leading')
     leader.apply(1, '/a')
-    leader.receive({ toStore: hexAt(9) })
+    leader.receive({ toStore: hexAt(1) })
     assert.deepEqual([leader.uploads, leader.frames], [[at(1)], []])
     leader.store(1)
     leader.receive({ toStore: hexAt(1) })
     assert.deepEqual(leader.frames, [{ stored: hexAt(1) }, { stored: hexAt(1) }])
+  })
+
+  it('make a leader keep the question about a txn that its follower has committed early', () => {
+    const leader = new Member('leading')
+    leader.receive({ toStore: hexAt(1) })
+    assert.deepEqual([leader.uploads, leader.frames], [[], []])
+    leader.apply(1, '/a')
+    assert.deepEqual(leader.uploads, [at(1)])
+    leader.store(1)
+    assert.deepEqual(leader.frames, [{ stored: hexAt(1) }])
+  })
+
+  it('make a follower at which no answer waits ask only after the regular backup', async () => {
+    const follower = new Member('following')
+    follower.apply(1, '/a')
+    await follower.clock.advance(BACKUP_MS - 1)
+    assert.deepEqual(follower.frames, [])
+    await follower.clock.advance(1)
+    assert.equal(follower.frames.length, 1)
+  })
+
+  it('make such a follower repeat its question soon once an answer waits', async () => {
+    const follower = new Member('following')
+    follower.apply(1, '/a')
+    await follower.clock.advance(1)
+    follower.writes.want(at(1))
+    await follower.clock.advance(250)
+    assert.deepEqual(follower.frames, [{ toStore: hexAt(1) }, { toStore: hexAt(1) }])
   })
 
   it('are not confirmed by a member that does not lead', () => {

@@ -2,15 +2,15 @@
  * C20: after a stall, a peer does not call a state current that is older than what any client had seen when the stall
  * ended. It answers no read from such a state, except right behind a write of the same session.
  */
-import type { Effect } from '../../../lib/core/effect.ts'
-import type { Input, Now } from '../../../lib/core/input.ts'
-import type { ClientId, PeerId, SessionId } from '../../../lib/model/ids.ts'
-import { formatZxid, isAtMost, later, ZERO, type Zxid } from '../../../lib/model/zxid.ts'
-import type { ClientEvent } from '../world/simulated-client.ts'
-import type { SimulatedPeer } from '../world/simulated-peer.ts'
-import type { WorldObserver } from '../world/world.ts'
-import type { Ledger } from './ledger.ts'
-import { Violation } from './violation.ts'
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input, Now } from '../../../../lib/core/input.ts'
+import type { ClientId, PeerId, SessionId } from '../../../../lib/model/ids.ts'
+import { formatZxid, isAtMost, later, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import type { ClientEvent } from '../../world/simulated-client.ts'
+import type { SimulatedPeer } from '../../world/simulated-peer.ts'
+import type { WorldObserver } from '../../world/world.ts'
+import type { Ledger } from '../ledger.ts'
+import { Violation } from '../violation.ts'
 
 const states: ReadonlySet<string> = new Set(['data', 'stat', 'children', 'acl'])
 

@@ -1,0 +1,83 @@
+/**
+ * Z34: what an early commit must not change. Z21 checks that it is a commit (broadcast.ts).
+ * - C20: UPTODATE covers what any client had seen when the learner acknowledged NEWLEADER. For a peer of the former
+ *   release, the commits before the answer to `revalidate` cover what any client had seen when that arrived.
+ * - Z23: such a peer gets no message that it does not know.
+ * - Z28: no follower commits a change of the members before its leader.
+ */
+import type { Effect } from '../../../../lib/core/effect.ts'
+import type { Input } from '../../../../lib/core/input.ts'
+import type { LinkId } from '../../../../lib/model/ids.ts'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.ts'
+import { formatZxid, isAfter, isAtMost, later, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import type { ClientEvent } from '../../world/simulated-client.ts'
+import type { SimulatedPeer } from '../../world/simulated-peer.ts'
+import type { WorldObserver } from '../../world/world.ts'
+import type { Ledger } from '../ledger.ts'
+import { Violation } from '../violation.ts'
+
+/** The leader's end of a link. */
+interface LinkState {
+  readonly isFormerRelease: boolean
+  committed: Zxid
+  seenAtNewLeader: Zxid
+  /** What had been seen at each unanswered confirmation, by its session. */
+  readonly seenAtRevalidate: Map<string, Zxid>
+}
+
+export class EarlyCommitChecker implements WorldObserver {
+  readonly #ledger: Ledger
+  readonly #links = new Map<LinkId, LinkState>()
+  /** The newest state that any client has seen. */
+  #seen: Zxid = ZERO
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger
+    ledger.world.observe(this)
+  }
+
+  client(event: ClientEvent): void {
+    if (event.kind === 'returned' && event.call.outcome?.kind === 'answered')
+      this.#seen = later(this.#seen, event.call.outcome.zxid)
+  }
+
+  stepped(_peer: SimulatedPeer, input: Input): void {
+    if (input.kind === 'linked') {
+      const { link, isFormerRelease = false } = input
+      this.#links.set(link, { isFormerRelease, committed: ZERO, seenAtNewLeader: ZERO, seenAtRevalidate: new Map() })
+    } else if (input.kind === 'message') this.#received(this.#links.get(input.link), input.message)
+  }
+
+  performed(peer: SimulatedPeer, effect: Effect): void {
+    if (effect.kind === 'send') this.#sent(peer, this.#links.get(effect.link)!, effect.message)
+  }
+
+  #received(link: LinkState | undefined, message: PeerMessage): void {
+    if (link === undefined) return
+    if (message.kind === 'ackNewLeader') link.seenAtNewLeader = this.#seen
+    if (message.kind === 'revalidate' && link.isFormerRelease && message.session.startsWith('00'))
+      link.seenAtRevalidate.set(message.session, this.#seen)
+  }
+
+  #sent(peer: SimulatedPeer, link: LinkState, message: PeerMessage): void {
+    const { epoch } = this.#ledger.record(peer.id).status
+    const covers = (seen: Zxid, what: string): void => {
+      // A later leader has deposed this one (Z33).
+      if (seen.epoch > epoch || isAtMost(seen, link.committed)) return
+      const at = formatZxid(link.committed)
+      throw new Violation('C20', `peer ${peer.id} sends ${what} at ${at}, but a client had seen ${formatZxid(seen)}`)
+    }
+    if (message.kind === 'commit') link.committed = message.zxid
+    else if (message.kind === 'inform') link.committed = message.proposal.zxid
+    else if (message.kind === 'upToDate') {
+      link.committed = message.committed
+      covers(link.seenAtNewLeader, 'UPTODATE')
+    } else if (message.kind === 'revalidated') covers(link.seenAtRevalidate.get(message.session) ?? ZERO, 'its answer')
+    else if (message.kind === 'leaderAck') {
+      if (link.isFormerRelease) throw new Violation('Z23', `peer ${peer.id} sends leaderAck to the former release`)
+      const list = this.#ledger.world.lists.at(message.zxid)
+      if (isAfter(list.zxid, message.committed))
+        throw new Violation('Z28', `peer ${peer.id} lets a follower commit the list of ${formatZxid(list.zxid)} early`)
+    }
+  }
+}
