@@ -115,10 +115,16 @@ export const ownCodes = [
   'LEASE_LOST',
   // not-applied: A `Queue` has its `sizeMax` items. Take some, drop dead letters, or raise the limit.
   'QUEUE_FULL',
-  // not-applied: No member of a called group is healthy and accepts a connection.
+  // not-applied: No member of a called group is healthy and accepts a connection, or no process runs a triggered job.
   'NO_MEMBER',
+  // not-applied: The job of a triggered schedule is switched off.
+  'SCHEDULE_OFF',
   // either: The handler of a request on a bus has thrown. The message has its reason.
   'HANDLER_FAILED',
+  // not-applied: An instance has not answered the check of a change of settings. The message names it.
+  'NOT_CHECKED',
+  // A change of settings is written, but not all instances are known to use it. The outcome is `unknown`.
+  'NOT_CONFIRMED',
   // not-applied: `syncFolder` cannot use a file or znode. The message has the line and column of a fault.
   'FILE_INVALID',
   // not-applied: The folder of `syncFolder` is missing or cannot be read.

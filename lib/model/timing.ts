@@ -132,6 +132,10 @@ export const CHANGE_GAP_MS = above(3000, LEADERLESS_MS)
 
 // Stopping a process
 
+/** How long the instances have by default to check a change of settings, and to confirm it. */
+export const CHECK_MS = 5000
+export const CONFIRM_MS = 15_000
+
 /** The time from SIGTERM to SIGKILL in `examples/deploy/`. A test compares them. @internal */
 export const GRACE_PERIOD_MS = 30_000
 /** The default time for the application's HTTP requests to finish. */

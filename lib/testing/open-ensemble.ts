@@ -8,6 +8,7 @@
  */
 
 import type { Client } from '../client/client.ts'
+import { loadChange } from '../client/settings/change/load-change.ts'
 import { loadSettings } from '../client/settings/settings.ts'
 import { loadShared } from '../client/shared/shared.ts'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.ts'
@@ -332,7 +333,7 @@ export async function startEnsemble<E extends Ensemble>(
   make: (world: VirtualEnsemble, driver: Driver) => E,
 ): Promise<E> {
   // Loading a file takes real time, so a later `settings()` would take a different virtual time in each run.
-  await Promise.all([loadSettings(), loadShared(), loadInspection()])
+  await Promise.all([loadSettings(), loadChange(), loadShared(), loadInspection()])
   const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
   const world = new VirtualEnsemble({
     timeline: driver.timeline,

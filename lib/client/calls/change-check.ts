@@ -11,7 +11,9 @@ import type {
 import { isWithin } from '../../model/tree/path.ts'
 import type { Client } from '../client.ts'
 import { internalsOf } from '../session/client-internals.ts'
+import type { Stat } from '../values/stat.ts'
 import {
+  type AwaitOptions,
   awaitAnswers,
   type ChangedZnode,
   concerns,
@@ -24,6 +26,8 @@ import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-li
 
 /** In Base64, it must fit into a frame between members. */
 const CANDIDATE_KIB_MAX = 350
+/** Most instances answer at once. */
+const FIRST_POLL_MS = 20
 
 export interface ProposedZnode extends ChangedZnode {
   /** Null deletes the znode. */
@@ -38,11 +42,6 @@ export interface CheckedChange extends Verdict {
   readonly cannotAsk?: true
 }
 
-interface CheckOptions {
-  readonly timeoutMs: number
-  readonly signal: AbortSignal
-}
-
 /**
  * Resolves when all instances have answered, or after `timeoutMs`. Rejects with NO_AUTH without the right to write.
  *
@@ -52,7 +51,7 @@ export async function checkChange(
   zk: Client,
   path: string,
   proposed: readonly ProposedZnode[],
-  options: CheckOptions,
+  options: AwaitOptions,
 ): Promise<CheckedChange> {
   const znodes = proposed.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
   try {
@@ -65,14 +64,13 @@ export async function checkChange(
   }
 }
 
-async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnode[], options: CheckOptions) {
+async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnode[], options: AwaitOptions) {
   const { signal } = options
   const { random } = internalsOf(zk)
-  const since = await zk.sync('/', { signal })
   const follows = (consumer: ConsumerState) => znodes.some(znode => isWithin(znode.path, consumer.path))
   const id = `${random.uint32()}-${random.uint32()}`
   // This fails at Apache ZooKeeper, which could log the path that has the candidate.
-  const present = await listConsumers(zk, path, { signal })
+  const [since, present] = await Promise.all([zk.sync('/', { signal }), listConsumers(zk, path, { signal })])
   const isFollowed = present.instances.some(each => each.silence !== undefined || each.consumers.some(follows))
   if (!isFollowed) return { instances: [], watchers: present.watchers }
   const question = { id, candidate: candidateOf(znodes) }
@@ -87,7 +85,27 @@ async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnod
     for (const each of instances) if (notesOf(each, 'refused', znodes).length > 0) refusing.set(each.id, each)
     return { ...list, instances: [...instances.filter(each => !refusing.has(each.id)), ...refusing.values()] }
   }
-  return awaitAnswers(zk, round, () => true, options)
+  return awaitAnswers(zk, round, () => true, options, FIRST_POLL_MS)
+}
+
+/** Why a change has not passed its check. Empty if it has. */
+export function objectionsOf({ refusals, unanswered, unused }: Verdict): string[] {
+  return [...refusals, ...unanswered, ...unused]
+}
+
+/** Unlike a version, the zxid also tells a znode from a recreated one. The write must still name the version. */
+export async function requireUnchanged(zk: Client, path: string, seen: Stat | undefined, signal: AbortSignal) {
+  if ((await zk.exists(path, { signal, fresh: true }))?.mzxid !== seen?.mzxid) throw overtaken(path)
+}
+
+export function overtaken(path: string): ZooKeeperError {
+  const why = `another client has changed ${path} meanwhile, so nothing was written`
+  return new ZooKeeperError('BAD_VERSION', why, { path })
+}
+
+/** Throws DATA_TOO_LARGE, which `checkChange` reports as no answer. */
+export function requireCheckable(znodes: readonly ProposedZnode[]): void {
+  candidateOf(znodes)
 }
 
 function candidateOf(znodes: readonly ProposedZnode[]): CandidateZnode[] {

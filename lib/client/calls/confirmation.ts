@@ -8,7 +8,7 @@ import {
   type Instance,
 } from '../../model/messages/consumers.ts'
 import { isWithin } from '../../model/tree/path.ts'
-import { pause } from '../../platform/waits.ts'
+import { backOff, pause } from '../../platform/waits.ts'
 import { isTransient } from '../channel/retry.ts'
 import type { Client } from '../client.ts'
 import { internalsOf } from '../session/client-internals.ts'
@@ -42,9 +42,14 @@ export interface Confirmation {
   readonly warnings: readonly string[]
 }
 
-interface ConfirmOptions {
+export interface AwaitOptions {
   readonly timeoutMs: number
   readonly signal: AbortSignal
+  /** Gets the instances that have not answered so far. */
+  readonly onRound?: ((awaited: readonly Instance[]) => void) | undefined
+}
+
+interface ConfirmOptions extends AwaitOptions {
   /** A change that no instance follows or uses counts as confirmed, with a warning. */
   readonly mayBeUnused?: boolean | undefined
   /** Called last, because what the instances have applied may be a later change. */
@@ -55,13 +60,14 @@ interface ConfirmOptions {
 export async function confirmChange(
   zk: Client,
   given: Change,
-  { timeoutMs, signal, isStillInTree, mayBeUnused = false }: ConfirmOptions,
+  { isStillInTree, mayBeUnused = false, ...options }: ConfirmOptions,
 ): Promise<Confirmation> {
+  const { signal } = options
   const znodes = given.znodes.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
   const change = { ...given, path: serverPathOf(zk, given.path), znodes }
   const round = () => listConsumers(zk, given.path, { since: given.zxid, signal })
   const follows = ({ path }: ConsumerState) => change.isRecursive || isWithin(change.path, path)
-  const { instances, watchers, ended } = await awaitAnswers(zk, round, follows, { timeoutMs, signal })
+  const { instances, watchers, ended } = await awaitAnswers(zk, round, follows, options)
   const { problems, warnings } = verdictOf(instances, change, watchers, mayBeUnused)
   const verdict = { instances, problems, warnings: [...warnings, ...warningsOfEnded(change.path, ended)] }
   await zk.sync('/', { signal })
@@ -74,12 +80,13 @@ export async function awaitAnswers(
   zk: Client,
   round: () => Promise<ConsumerList>,
   follows: (consumer: ConsumerState) => boolean,
-  { timeoutMs, signal }: Pick<ConfirmOptions, 'timeoutMs' | 'signal'>,
+  { timeoutMs, signal, onRound }: AwaitOptions,
+  firstPollMs = POLL_MS,
 ): Promise<Pick<ConsumerList, 'instances' | 'watchers' | 'ended'>> {
   const { clock } = internalsOf(zk)
   const deadline = clock.now() + timeoutMs
   const awaited = new Map<string, { instance: Instance; since: number; until: number }>()
-  for (; ; await pause(clock, POLL_MS, signal)) {
+  for (let polls = 0; ; await pause(clock, backOff(polls++, firstPollMs, POLL_MS), signal)) {
     const since = clock.now()
     const list = await round().catch(error => {
       if (!(error instanceof ZooKeeperError && isTransient(error.code)) || clock.now() >= deadline) throw error
@@ -87,6 +94,7 @@ export async function awaitAnswers(
     if (list === undefined) continue
     const instances = concerned(list, follows)
     const open = new Map(instances.filter(isAwaited).map(each => [each.id, each]))
+    onRound?.([...open.values()])
     for (const [id, instance] of open) awaited.set(id, { instance, since, ...awaited.get(id), until: clock.now() })
     for (const id of [...list.uninvolved, ...list.instances.map(({ id }) => id)]) if (!open.has(id)) awaited.delete(id)
     // A silent member prolongs a round, and the answers of the others are from its start.

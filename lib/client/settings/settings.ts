@@ -18,6 +18,11 @@ export type Defaults<T> = T extends readonly unknown[]
     ? { readonly [K in keyof T]?: Defaults<T[K]> }
     : T
 
+/** The part of a Standard Schema that has the type of its input. */
+export interface SchemaInput<Input> {
+  readonly '~standard': { readonly vendor: string; readonly types?: { readonly input: Input } | undefined }
+}
+
 /**
  * One typed object, merged from defaults, the tree and the environment, always valid and always current. Each source
  * overrides the one before it.
@@ -74,18 +79,21 @@ export type Defaults<T> = T extends readonly unknown[]
  * })
  * gateway.value.retries
  */
-export function settings<T>(
+export function settings<T, Input = unknown>(
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   zk: Client<any>,
   path: string,
-  options: SettingsOptions & { readonly schema: StandardSchema<T>; readonly defaults?: Defaults<T> | undefined },
-): Promise<Settings<T>>
+  options: SettingsOptions & {
+    readonly schema: StandardSchema<T> & SchemaInput<Input>
+    readonly defaults?: Defaults<T> | undefined
+  },
+): Promise<Settings<T, Input>>
 export function settings<T extends object>(
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   zk: Client<any>,
   path: string,
   options: SettingsOptions & { readonly schema?: undefined; readonly defaults: T },
-): Promise<Settings<T>>
+): Promise<Settings<T, T>>
 export async function settings<T>(
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   zk: Client<any>,

@@ -12,6 +12,8 @@ const TABLE = {
   closesWithPeer:    [true,       true,       false,      false],
   /** `history`, `getAt`, `diff` and `restoreAt` work. Otherwise they reject with UNIMPLEMENTED. */
   history:           [true,       true,       true,       false],
+  /** `change` and `reset` of settings work. Otherwise they reject with UNIMPLEMENTED. */
+  checksChanges:     [true,       true,       true,       false],
   /** With `wait: false`, streams and mirrors show the replica before the first session. Otherwise they wait. */
   localReplica:      [true,       true,       false,      false],
   /** `changes$` has a record `transaction` for each change. Otherwise it has `resynchronised` for each state. */

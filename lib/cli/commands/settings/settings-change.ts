@@ -2,25 +2,24 @@
 
 import { type CheckedChange, whyUnanswered } from '../../../client/calls/change-check.ts'
 import { isAwaited } from '../../../client/calls/confirmation.ts'
-import { listWithKeys, serverPathOf } from '../../../client/calls/consumer-list.ts'
-import type { Client } from '../../../client/client.ts'
 import { except } from '../../../client/session/reply-error.ts'
-import { DEPTH_MAX } from '../../../client/settings/merged-sources.ts'
+import {
+  type Edit,
+  type Key,
+  keyOf,
+  refuseOverlaps,
+  suggestions,
+  toConfirm,
+  unknownKeys,
+} from '../../../client/settings/change/key-edits.ts'
+import { SettingsDraft } from '../../../client/settings/change/settings-draft.ts'
 import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '../../../client/settings/readings.ts'
 import type { ConsumerState, KeyType } from '../../../model/messages/consumers.ts'
-import { nearest } from '../../../platform/nearest.ts'
 import { type Call, refuse } from '../../command.ts'
 import { askInstances, type keyFlags, passes, printVerdict } from '../znodes/check-flag.ts'
 import { awaitInstances } from './settings.ts'
-import { SettingsDraft } from './settings-draft.ts'
 
 type KeyCall = Call<typeof keyFlags>
-
-interface Key {
-  /** Its names, joined by dots. */
-  readonly key: string
-  readonly names: readonly string[]
-}
 
 export async function setKeys(call: KeyCall): Promise<number> {
   const [, path = '', ...words] = call.operands
@@ -38,8 +37,7 @@ export async function setKeys(call: KeyCall): Promise<number> {
     )
   const zk = await call.connect()
   const draft = new SettingsDraft(zk, path, call.signal)
-  const placed = []
-  for (const each of given) placed.push({ ...each, ...(await draft.placeOf(each.names)) })
+  const placed = await Promise.all(given.map(async each => ({ ...each, ...(await draft.placeOf(each.names)) })))
   const texts = placed.map(({ znode, key, field, text }) => ({
     path: znode.path,
     fields: [],
@@ -59,9 +57,7 @@ export async function setKeys(call: KeyCall): Promise<number> {
       )
     return { names, value }
   })
-  const edit = async (target: SettingsDraft): Promise<void> => {
-    for (const { names, value } of values) await target.set(names, value)
-  }
+  const edit: Edit = target => target.set(values)
   await edit(draft)
   if (draft.znodes.length === 0) refuse('objects merge, so {} changes nothing. settings unset removes a key')
   const checked = await askInstances(call, zk, path, draft.znodes)
@@ -79,35 +75,28 @@ export async function unsetKeys(call: KeyCall): Promise<number> {
   refuseOverlaps(keys)
   const zk = await call.connect()
   const draft = new SettingsDraft(zk, path, call.signal)
-  const absent: string[] = []
-  for (const { key, names } of keys) if (!(await draft.unset(names))) absent.push(key)
-  call.out.notes(absent.map(key => `${path} has no key ${key}`))
-  // A repeated command succeeds, and a mistyped one does not.
-  const known = absent.length === 0 ? [] : await knownKeys(zk, path, call.signal)
-  const unknown = absent.filter(key => !isKnown(key, known)).map(key => `no instance uses ${key} of ${path}`)
+  const absent = await draft.unset(keys)
+  call.out.notes(absent.map(({ key }) => `${path} has no key ${key}`))
+  const unknown = await unknownKeys(draft, absent)
   const checked = draft.hasChanges ? await askInstances(call, zk, path, draft.znodes) : NOT_ASKED
-  const edit = async (target: SettingsDraft): Promise<void> => {
-    for (const { names } of keys) await target.unset(names)
-  }
+  const edit: Edit = target => target.unset(keys)
   return finish(call, { keys, draft, edit }, { ...checked, unused: [...checked.unused, ...unknown] })
 }
 
 const NOT_ASKED: CheckedChange = { instances: [], refusals: [], unanswered: [], unused: [], warnings: [] }
 
-interface Edit {
+interface Drafted {
   readonly keys: readonly Key[]
   readonly draft: SettingsDraft
-  /** Makes the same changes in another draft. */
-  edit(target: SettingsDraft): Promise<void>
+  readonly edit: Edit
 }
 
-async function finish(call: KeyCall, { keys, draft, edit }: Edit, checked: CheckedChange): Promise<number> {
-  const { operands, flags, out, signal } = call
-  const path = operands[1]!
-  const zk = await call.connect()
+async function finish(call: KeyCall, { keys, draft, edit }: Drafted, checked: CheckedChange): Promise<number> {
+  const { flags, out, signal } = call
+  const { zk, path } = draft
   printVerdict(call, checked)
   if (!passes(call, checked)) {
-    if (checked.unused.length > 0) out.notes(suggestions(keys, await knownKeys(zk, path, signal)))
+    if (checked.unused.length > 0) out.notes(await suggestions(draft, keys))
     return 1
   }
   const record = { path, keys: keys.map(({ key }) => key), dryRun: flags['dry-run'] === true }
@@ -118,33 +107,12 @@ async function finish(call: KeyCall, { keys, draft, edit }: Edit, checked: Check
   }
   await draft.write()
   out.result(record)
-  const { znodes } = draft
-  if (znodes.length === 0) return 0
-  const [only] = znodes.length === 1 ? znodes : []
-  const change = { path: only?.path ?? path, isRecursive: !only, zxid: await zk.sync('/', { signal }), znodes }
-  // A later change of other keys has not replaced this one.
-  const isStillInTree = async (): Promise<boolean> => {
-    const again = new SettingsDraft(zk, path, signal)
-    const isSame = edit(again).then(() => !again.hasChanges)
-    return (await except(['BAD_ARGUMENTS', 'FILE_INVALID'], isSame)) === true
-  }
+  if (draft.znodes.length === 0) return 0
+  const { change, isStillInTree } = await toConfirm(draft, edit)
   const asChecked = { flags: { ...flags, check: true }, out, signal }
   const exitCode = await except('UNIMPLEMENTED', awaitInstances(asChecked, zk, change, isStillInTree))
   if (exitCode === undefined) out.notes(['the change was written, and this server cannot confirm it'])
   return exitCode ?? 1
-}
-
-function keyOf(word: string): Key {
-  const names = word.split(/(?<!\\)\./).map(name => name.replaceAll('\\.', '.'))
-  if (names.includes('') || names.length > DEPTH_MAX)
-    refuse(`${JSON.stringify(word)} is no key. Write up to ${DEPTH_MAX} names with dots between them, as in tls.port`)
-  return { key: names.join('.'), names }
-}
-
-function refuseOverlaps(keys: readonly Key[]): void {
-  const sorted = keys.map(({ key }) => `${key}.`).sort()
-  const outer = sorted.find((key, index) => sorted[index + 1]?.startsWith(key))
-  if (outer !== undefined) refuse(`${outer.slice(0, -1)} is given twice, or together with a key inside it`)
 }
 
 /** In doubt the value stays text, because settings convert a text to their own type and no other value. */
@@ -162,26 +130,4 @@ function readUndeclared(text: string, before: unknown, consumers: readonly Consu
   const needsJson = consumers.length > 0 && consumers.every(({ kind }) => kind !== 'settings')
   if (needsJson && (before ?? null) === null) return jsonReading(text) ?? text
   return bareBoolean(text) ?? readingLike(before, text)
-}
-
-/** The keys of the instances' settings, as they are typed after `path`. */
-async function knownKeys(zk: Client, path: string, signal: AbortSignal): Promise<string[]> {
-  const dotted = (at: string) => (at === '/' ? '.' : `${at.replaceAll('/', '.')}.`)
-  const prefix = dotted(serverPathOf(zk, path))
-  const list = await except('UNIMPLEMENTED', listWithKeys(zk, path, signal))
-  const consumers = list?.instances.flatMap(each => each.consumers) ?? []
-  const all = new Set(consumers.flatMap(each => each.keys?.map(({ name }) => dotted(each.path) + name) ?? []))
-  return [...all].filter(name => name.startsWith(prefix)).map(name => name.slice(prefix.length))
-}
-
-function isKnown(key: string, known: readonly string[]): boolean {
-  return known.some(name => `${name}.`.startsWith(`${key}.`) || key.startsWith(`${name}.`))
-}
-
-function suggestions(keys: readonly Key[], known: readonly string[]): string[] {
-  const lower = known.map(name => name.toLowerCase())
-  return keys.flatMap(({ key }) => {
-    const meant = isKnown(key, known) ? undefined : nearest(key, lower)
-    return meant === undefined ? [] : `Did you mean ${known[lower.indexOf(meant)]}?`
-  })
 }

@@ -3,11 +3,11 @@ import { type Change, confirmChange, warningsOfEnded } from '../../../client/cal
 import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.ts'
 import type { Client } from '../../../client/client.ts'
 import type { ConsumerRow } from '../../../model/messages/consumers.ts'
+import { CONFIRM_MS } from '../../../model/timing.ts'
 import { type Call, command, OPTIONAL_PATH, refuse } from '../../command.ts'
 import { aligned, type Output } from '../../output.ts'
 import { serverFlags } from '../../server-flags.ts'
 
-export const WAIT_MS = 15_000
 const HEADINGS = ['PATH', 'SERVICE', 'INSTANCE', 'RELEASE', 'VERSION', 'STATE', 'NOTES']
 
 export const settings = command({
@@ -41,7 +41,7 @@ function print(rows: readonly ConsumerRow[], out: Output): void {
 
 export const waitFlags = {
   wait: { help: 'waits until every instance that follows the path has applied the change' },
-  'wait-timeout': { value: 'MS', range: [1, 3_600_000], help: `the limit of --wait (${WAIT_MS})` },
+  'wait-timeout': { value: 'MS', range: [1, 3_600_000], help: `the limit of --wait (${CONFIRM_MS})` },
 } as const
 
 export const NOT_CONFIRMED = 'with --wait: the change is written, but not confirmed'
@@ -63,7 +63,7 @@ export async function awaitInstances(
   change: Change,
   isStillInTree: () => Promise<boolean>,
 ): Promise<number> {
-  const timeoutMs = flags['wait-timeout'] ?? WAIT_MS
+  const timeoutMs = flags['wait-timeout'] ?? CONFIRM_MS
   // The --force of undo has another meaning.
   const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.check && flags.force }
   const { instances, problems, warnings } = await confirmChange(zk, change, options)

@@ -1,13 +1,9 @@
 /** The flags `--check` and `--force`: the instances check a change before a command writes it. */
 import type { CheckedChange, ProposedZnode } from '../../../client/calls/change-check.ts'
 import type { Client } from '../../../client/client.ts'
-import type { Stat } from '../../../client/values/stat.ts'
-import { ZooKeeperError } from '../../../model/errors.ts'
 import type { Verdict } from '../../../model/messages/consumers.ts'
+import { CHECK_MS, CONFIRM_MS } from '../../../model/timing.ts'
 import type { Call } from '../../command.ts'
-import { WAIT_MS } from '../settings/settings.ts'
-
-const CHECK_MS = 5000
 
 export const checkFlags = {
   check: { help: 'asks the instances that follow the path, and writes only if all accept the change' },
@@ -15,7 +11,7 @@ export const checkFlags = {
   'wait-timeout': {
     value: 'MS',
     range: [1, 3_600_000],
-    help: `the limit of the check (${CHECK_MS}) and of the wait (${WAIT_MS})`,
+    help: `the limit of the check (${CHECK_MS}) and of the wait (${CONFIRM_MS})`,
   },
 } as const
 
@@ -63,14 +59,4 @@ export function printVerdict(call: CheckCall, verdict: Verdict): void {
   for (const message of unused) out.diagnostic({ kind: 'unchecked', message }, `not accepted: ${message}`)
   if (!passes(call, verdict))
     out.notes([`nothing was written${refusals.length > 0 ? '' : '; --force writes it anyway'}`])
-}
-
-/** Unlike a version, the zxid also tells a znode from a recreated one. The write must still name the version. */
-export async function requireUnchanged(zk: Client, path: string, seen: Stat | undefined, signal: AbortSignal) {
-  if ((await zk.exists(path, { signal, fresh: true }))?.mzxid !== seen?.mzxid) throw overtaken(path)
-}
-
-export function overtaken(path: string): ZooKeeperError {
-  const why = `another client has changed ${path} during the check, so nothing was written`
-  return new ZooKeeperError('BAD_VERSION', why, { path })
 }

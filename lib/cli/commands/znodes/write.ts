@@ -1,6 +1,7 @@
 /** The commands that write one znode: create, set and delete. The value is read before the session opens. */
 
 import { once } from 'node:events'
+import { requireUnchanged } from '../../../client/calls/change-check.ts'
 import { changedFields, settingIn } from '../../../client/calls/confirmation.ts'
 import { type CreateStepOptions, op } from '../../../client/calls/transaction.ts'
 import type { Client } from '../../../client/client.ts'
@@ -16,7 +17,7 @@ import { command, type FlagValues, PATH, refuse } from '../../command.ts'
 import { serverFlags } from '../../server-flags.ts'
 import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from '../settings/settings.ts'
 import { parseAcl } from './acl-text.ts'
-import { askInstances, type CheckCall, checkFlags, passes, printVerdict, requireUnchanged } from './check-flag.ts'
+import { askInstances, type CheckCall, checkFlags, passes, printVerdict } from './check-flag.ts'
 import { emptyFlag, givenValue, VALUE, valueFlags } from './znode-value.ts'
 
 export const versionFlag = {

@@ -2,7 +2,8 @@
 import { expect } from 'chai'
 import { z } from 'zod'
 import { type Client, settings, text } from '../../../../lib/index.ts'
-import { record } from '../../../support/peers/observations.ts'
+import { record, resultOf } from '../../../support/peers/observations.ts'
+import { expected } from '../differences.ts'
 import { suite } from '../suite.ts'
 
 export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {
@@ -57,6 +58,18 @@ export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {
       [2, 443],
     ])
     expect(tls.values.map(({ port }) => port)).to.deep.equal([443, 8443, 443])
+  })
+
+  it('W23: change and reset keys once the other instances have checked them', async () => {
+    const own = await settings(zk, '/config/gateway', { defaults })
+    const schema = z.object({ retries: z.number().max(5).default(2) })
+    const other = await settings(await bench.client(2), '/config/gateway', { schema })
+    const results: unknown[] = []
+    for (const call of [() => own.change({ retries: 6 }), () => own.change({ retries: 5 }), () => own.reset('retries')])
+      results.push(await resultOf(call()), other.value.retries)
+    const refused = ['UNIMPLEMENTED', 2, 'UNIMPLEMENTED', 2, 'UNIMPLEMENTED', 2]
+    const checked = ['INVALID_DATA', 2, 'undefined', 5, 'undefined', 2]
+    expect(results).to.deep.equal(expected('checksChanges', bench) ? checked : refused)
   })
 
   it('show what the schema has left out: a misspelt name', async () => {

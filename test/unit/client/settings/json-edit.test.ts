@@ -1,7 +1,10 @@
 import { deepStrictEqual } from 'node:assert'
 import { expect } from 'chai'
 import * as fc from 'fast-check'
-import { withField, withoutField } from '../../../lib/cli/commands/znodes/json-edit.ts'
+import { withFields, withoutFields } from '../../../../lib/client/settings/change/json-edit.ts'
+
+const withField = (text: string, names: string[], json: string) => withFields(text, [[names, json]])
+const withoutField = (text: string, names: string[]) => withoutFields(text, [names])
 
 describe('an edit of JSON text', () => {
   it('changes one field of any object', async () => {
@@ -18,6 +21,20 @@ describe('an edit of JSON text', () => {
         deepStrictEqual(fieldsIn(withoutField(text, ['outer', key])), expected)
       }),
       { examples: [[{ a: 0 }, '', '{"toString":null}', '']] },
+    )
+  })
+
+  it('changes many fields as it would one after the other', async () => {
+    const name = fc.constantFrom('a', 'b', 'c')
+    const edits = fc.uniqueArray(fc.tuple(fc.tuple(name, name), fc.json()), { selector: ([names]) => names.join() })
+    await fc.assert(
+      fc.property(fc.dictionary(name, fc.dictionary(name, fc.nat())), edits, (fields, all) => {
+        const text = JSON.stringify(fields, undefined, 2)
+        const inTurn = all.reduce((edited, [names, json]) => withField(edited, names, json), text)
+        expect(withFields(text, all)).to.equal(inTurn)
+        const gone = all.map(([names], index) => names.slice(0, 1 + (index % 2)))
+        expect(withoutFields(text, gone)).to.equal(gone.reduce(withoutField, text))
+      }),
     )
   })
 
