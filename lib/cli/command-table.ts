@@ -13,6 +13,7 @@ import { importTree } from './commands/ops/import.ts'
 import { members, reconfig } from './commands/ops/members.ts'
 import { queueCommands } from './commands/ops/queue.ts'
 import { recoverRunning } from './commands/ops/recover.ts'
+import { scheduleTrigger } from './commands/ops/schedule.ts'
 import { serve } from './commands/ops/serve.ts'
 import { status } from './commands/ops/status.ts'
 import { store } from './commands/ops/store.ts'
@@ -37,7 +38,7 @@ export const commandTable: CommandTable = new Map([
   ['History', [history, undo]],
   ['Access control', [getAcl, setAcl, whoami]],
   ['Coordinate programs', [lock, elect, leader, holders]],
-  ['Queues', queueCommands],
+  ['Queues and schedules', [...queueCommands, scheduleTrigger]],
   ['Move data', [exportTree, importTree, syncFolder]],
   ['Backups', [backup, verify, restore, store]],
   ['Ensembles', [status, admin, members, reconfig, recoverRunning, dev, serve, bench]],

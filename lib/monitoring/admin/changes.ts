@@ -1,5 +1,5 @@
 /**
- * The changes that the admin page makes: to one znode, and to a queue. All take the same steps.
+ * The changes that the admin page makes: to one znode, to a queue and to a schedule. All take the same steps.
  *
  * - The instances that follow the znode check the change, unless the operator has seen their answers (`checked`).
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
@@ -13,7 +13,7 @@
  */
 
 import type { IncomingMessage } from 'node:http'
-import { checkChange } from '../../client/calls/change-check.ts'
+import { checkChange, objectionsOf, overtaken } from '../../client/calls/change-check.ts'
 import { changedFields, settingIn } from '../../client/calls/confirmation.ts'
 import { IF_MISSING, type UndoOptions } from '../../client/calls/history.ts'
 import type { TransactionView } from '../../client/calls/transaction-view.ts'
@@ -31,6 +31,7 @@ import { Refusal } from './http-answers.ts'
 import type { Changed, Failure } from './page/answers.ts'
 import { badParameter, pathIn, wholeNumberIn, zxidIn } from './parameters.ts'
 import { type QueueChange, queueChanges, type Written } from './queue-changes.ts'
+import { trigger } from './schedule-changes.ts'
 import { meaningsOf } from './typed-paths.ts'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
@@ -60,6 +61,7 @@ const plans = new Map<string, (change: Change) => Plan | Promise<Plan>>([
   ['set', change => planReplace(change, change.value, view => view.set(change.path, change.value))],
   ['delete', change => planReplace(change, null, view => view.delete(change.path))],
   ['restore', planRestore],
+  ['trigger', change => ({ write: () => trigger(change) })],
   ...Object.entries(queueChanges).map(
     ([name, write]) => [name, (change: Change) => ({ write: () => write(change) })] as const,
   ),
@@ -115,7 +117,7 @@ async function perform(name: string, change: Change): Promise<Changed | Failure>
   const { data, write } = await plans.get(name)!(change)
   if (data !== undefined && !query.has('checked')) {
     const verdict = await check(zk, path, data)
-    const objections = [...verdict.refusals, ...verdict.unanswered, ...verdict.unused]
+    const objections = objectionsOf(verdict)
     if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
   }
   return { path, ...(await writeAndStore(zk, write)) }
@@ -216,10 +218,6 @@ async function planRestore(change: Change): Promise<Plan> {
   if (past.stat.ephemeralOwner !== 0n) throw badParameter('An ephemeral znode cannot be restored.')
   const options: UndoOptions = { [IF_MISSING]: true }
   return { data, write: async () => void (await zk.restoreAt(path, zxid, options)) }
-}
-
-function overtaken(path: string): ZooKeeperError {
-  return new ZooKeeperError('BAD_VERSION', `Another client has changed ${path}, so nothing was written`, { path })
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -54,6 +54,8 @@ const statuses: { readonly [Code in ErrorCode]?: number } = {
   NODE_EXISTS: 409,
   NOT_EMPTY: 409,
   QUOTA_EXCEEDED: 409,
+  NO_MEMBER: 409,
+  SCHEDULE_OFF: 409,
   UNIMPLEMENTED: 501,
 }
 

@@ -7,7 +7,7 @@
  */
 import { hasCode } from '../../model/errors.ts'
 import { type CronTimes, cronTimes } from './cron-times.ts'
-import { interrupted, type SavedState } from './schedule-state.ts'
+import { interrupted, isTriggered, OFF, type SavedState } from './schedule-state.ts'
 
 export interface Expression {
   readonly cron: string
@@ -15,8 +15,6 @@ export interface Expression {
   readonly times: CronTimes
 }
 
-/** The saved `cron` of a job that is switched off. */
-const OFF = 'off'
 const NEVER_DUE: CronTimes = { next: () => undefined, latest: () => undefined }
 const CHANGES_KEPT = 100
 /** Two expressions may have no time in common, and each step takes the parser up to a millisecond. */
@@ -73,6 +71,10 @@ export class ScheduleExpression {
     return this.#changes.at(-1)!.expression
   }
 
+  get isOff(): boolean {
+    return this.current.cron === OFF
+  }
+
   /** Aborts at the next change. */
   get changed(): AbortSignal {
     return this.#changed.signal
@@ -106,7 +108,9 @@ export class ScheduleExpression {
       const isOver = formerDue === undefined || steps === SEARCH_STEPS_MAX
       missed = isOver ? undefined : times.latest(saved.since, Math.min(formerDue, missed - 1))
     }
-    const kept = saved.running === undefined || isDue(times, saved.running.due) ? saved : interrupted(saved, now)
+    const { running } = saved
+    const isKept = running === undefined || (isTriggered(running) ? !this.isOff : isDue(times, running.due))
+    const kept = isKept ? saved : interrupted(saved, now)
     return { state: { ...kept, cron, timeZone, since: Math.max(saved.since, from) }, missed }
   }
 }

@@ -29,6 +29,7 @@ import { expressionOf, ScheduleExpression } from './schedule-expression.ts'
 import type { ScheduledJob } from './schedule-job.ts'
 import { ScheduleLeader } from './schedule-leader.ts'
 import { readState, type ScheduleState, shownState } from './schedule-state.ts'
+import { READS_REQUESTS, requestRun } from './schedule-trigger.ts'
 
 /** Options of `Schedule.open`. */
 export interface ScheduleOptions extends RecipeOptions {
@@ -68,6 +69,8 @@ interface Job extends Times {
   readonly job: ScheduledJob
   readonly name: string | undefined
   readonly signal: AbortSignal | undefined
+  /** Set at its first valid value. */
+  expression?: ScheduleExpression | undefined
 }
 
 const jobs = new InUse<Job>()
@@ -188,12 +191,14 @@ export class Schedule {
     refuseGenerator('run', job, this.path)
     checkWait('run', signal, timeout)
     if (signal?.aborted) return
-    const withdraw = this.#register({ ...this.#times, job, name: this.#options.name, signal })
     const { name, acl } = this.#options
-    const election = electionAt(joinPath(this.path, 'leader'), acl)
+    const own: Job = { ...this.#times, job, name, signal }
+    const withdraw = this.#register(own)
+    const election = electionAt(joinPath(this.path, 'leader'), acl, READS_REQUESTS)
     const ended = new AbortController()
     try {
       const expression = await this.#follow(signal, ended.signal)
+      own.expression = expression
       while (expression !== undefined && !signal?.aborted) {
         const serve = (lease: Lease) => this.#leader.serve(lease, { job, expression, signal })
         await leadIn(this.#zk, election, name, serve, { signal, timeout })
@@ -204,6 +209,28 @@ export class Schedule {
       ended.abort('ended')
       withdraw()
     }
+  }
+
+  /**
+   * Asks for one run now, in whichever process leads. Resolves when the request is stored, and does not wait for the
+   * run, whose outcome `state$` shows. This process need not run the job.
+   * - The run overlaps no other. All requests during a run share one further run.
+   * - Its `due` is when it begins, and never a whole second, so it equals that of no regular run.
+   * - A regular run that is due meanwhile follows it, whatever `startWithin` and `waitForCompletion` say.
+   * - A request outlasts a change of the leader. It is dropped only if the job is switched off before its run.
+   *
+   * Rejects with SCHEDULE_OFF while the job is switched off, and with NO_MEMBER if no process runs it. Rejects with
+   * UNIMPLEMENTED while a process with vivarium 0.13 leads, and with NO_AUTH without the right to create below `path`.
+   * After OPERATION_TIMEOUT or ABORTED, `error.outcome` says whether the run may still be made.
+   *
+   * @example await nightly.trigger({ timeout: 5_000 })
+   */
+  trigger(options: WaitOptions = {}): Promise<void> {
+    const isOnHere = (): boolean | undefined => {
+      const job = jobs.get(this.#zk, this.path)
+      return job === undefined || job.signal?.aborted ? undefined : !job.expression?.isOff
+    }
+    return requestRun({ zk: this.#zk, path: this.path, acl: this.#options.acl }, options, isOnHere)
   }
 
   /**

@@ -353,8 +353,55 @@ describe('the controls of the admin page in a browser', function () {
     await page.shows('@daily')
     cron.next(undefined)
     await has('td .badge', ['switched off'])
+    await has('[data-action=trigger]', [])
     stop.abort()
     await running
+  })
+
+  it('runs the chosen job now, once if an answer is lost, and says so if no process runs it', async () => {
+    const [stop, runs] = [new AbortController(), [] as string[]]
+    const running = ['/now/a', '/now/b'].map(async path =>
+      (await Schedule.open(zk, path, '0 0 1 1 *')).run(() => runs.push(path), { signal: stop.signal }),
+    )
+    const ask = async (path: string) => {
+      await page.until(
+        `(button => button && (button.click(), true))(document.querySelector('[data-subject="${path}"]'))`,
+      )
+      await page.shows(`Run ${path} now?`)
+    }
+    await go('schedules?filter=/now')
+    await ask('/now/b')
+    await page.click('Run it')
+    await has('main > .spoken', ['A run of /now/b is triggered.'])
+    await has('td .badge', ['done'])
+
+    // The second attempt reaches a server that does not know the first, after the run.
+    await intercept(
+      'trigger',
+      `async (pass, init, url) => {
+        if (url.includes('again')) return realFetch(url.replace('attempt=', 'attempt=other'), init)
+        await pass()
+        await new Promise(resolve => { window.release = resolve })
+        return ${GATEWAY}
+      }`,
+    )
+    await ask('/now/a')
+    await page.click('Run it')
+    await has('td .badge', ['done', 'done'])
+    await page.until('window.release && (release(), true)')
+    await page.shows('This change had been made already.')
+    await page.click('Close')
+    await has('dialog', [])
+
+    await intercept('trigger', 'pass => pass()')
+    await ask('/now/a')
+    stop.abort()
+    await Promise.all(running)
+    await page.click('Run it')
+    await page.shows('no process runs a job at /now/a')
+    await page.shows('The change is not made.')
+    expect(runs).to.deep.equal(['/now/b', '/now/a'])
+    await zk.delete('/now', { recursive: true })
   })
 
   it('pauses and resumes a queue, and purges only the items that were confirmed', async () => {

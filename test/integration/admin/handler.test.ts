@@ -23,7 +23,7 @@ const VIEWS = [
   ...['ensemble', 'activity', 'live', 'value', 'history', 'tree', 'branches', 'sessions', 'watches', 'elections'],
   ...['services', 'locks', 'schedules', 'queues', 'letters', 'limits', 'other'],
 ]
-const CHANGES = ['set', 'create', 'delete', 'restore', 'put-back', 'put-back-all', 'discard']
+const CHANGES = ['set', 'create', 'delete', 'restore', 'put-back', 'put-back-all', 'discard', 'trigger']
 
 describe('adminHandler', function () {
   this.timeout(60_000)

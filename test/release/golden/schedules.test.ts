@@ -4,6 +4,7 @@ import { BehaviorSubject } from 'rxjs'
 import { text } from '../../../lib/index.ts'
 import { Schedule } from '../../../lib/recipes/index.ts'
 import { openEnsemble } from '../../../lib/testing/index.ts'
+import { refused } from '../../support/refusal.ts'
 
 const STATE =
   '"since":60000,"cron":"0 0 1 1 *","timeZone":"UTC",' +
@@ -27,6 +28,32 @@ describe('the state of a schedule', () => {
     await ensemble.advance(1000)
     const { cron, since, next } = await read()
     expect([cron, next]).to.deep.equal(['off', { since }])
+  })
+
+  it('has the request and the triggered run of release 0.14, which are both made', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1, { codec: text })
+    const state =
+      '{"since":1699999990123,"cron":"0 0 1 1 *","timeZone":"UTC",' +
+      '"running":{"due":1699999990123,"attempt":1,"began":1699999990123,"by":"web-1:7"},' +
+      '"tally":{"failures":0,"consecutiveFailures":0},"next":{"since":1699999990123,"due":1704067200000,"off":true}}'
+    await zk.create('/report/state', state, { parents: true })
+    await zk.create('/report/trigger')
+    await zk.create('/report/leader/_c_00000000-0000-4000-a000-000000000000-trigger-lock-0000000000', 'web-1:7', {
+      parents: true,
+    })
+    const schedule = await Schedule.open(zk, '/report', '0 0 1 1 *')
+    await refused(schedule.trigger(), 'SCHEDULE_OFF')
+    await zk.delete('/report/leader', { recursive: true })
+    const runs: [isOfState: boolean, attempt: number][] = []
+    schedule.run(({ due, attempt }) => runs.push([due.getTime() === 1699999990123, attempt])).catch(() => undefined)
+    await ensemble.advance(1000)
+    expect(runs).to.deep.equal([
+      [true, 2],
+      [false, 1],
+    ])
+    expect(await zk.getChildren('/report')).to.deep.equal(['leader', 'state'])
+    expect((await zk.getChildren('/report/leader')).join()).to.match(/^_c_[\da-f-]{36}-trigger-lock-\d{10}$/)
   })
 
   const states = [

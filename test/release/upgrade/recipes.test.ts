@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { BehaviorSubject, firstValueFrom, type Observable } from 'rxjs'
-import { Counter, Schedule } from '../../../lib/recipes/index.ts'
+import { Counter, type DueRun, Schedule } from '../../../lib/recipes/index.ts'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 import { refused } from '../../support/refusal.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
@@ -56,5 +56,28 @@ describe('a recipe of the former release', function () {
     await lead('old', former.Schedule, '* * * * *')
     await lead('own', Schedule, new BehaviorSubject('* * * * *'))
     expect(runs).to.deep.equal(['old 14', 'old 15', 'old 18', 'old 19', 'own 20', 'own 21'])
+  })
+
+  it('K25: takes no request, leaves a waiting one to this release, and repeats a triggered run', async () => {
+    const runs: string[] = []
+    const dues = new Set<number>()
+    const begin = async (by: string, Kind: typeof Schedule, job = (_: DueRun): unknown => undefined) => {
+      const stop = new AbortController()
+      const schedule = await Kind.open(await ensemble.client(1), '/report', '0 0 1 7 *')
+      const note = (run: DueRun) => runs.push(`${by} ${run.attempt}`) && dues.add(run.due.getTime()) && job(run)
+      const running = schedule.run(note, { signal: stop.signal })
+      await ensemble.advance(1000)
+      return () => ensemble.run(Promise.all([running, stop.abort(), ensemble.advance(1000)]))
+    }
+    const schedule = await Schedule.open(await ensemble.client(1), '/report', '0 0 1 7 *')
+    const stopOwn = await begin('own', Schedule, ({ lease }) => lease.lost.then(() => lease.signal.throwIfAborted()))
+    const stopOld = await begin('old', former.Schedule)
+    await begin('next', Schedule)
+    for (let requests = 0; requests < 2; requests++) await schedule.trigger().then(() => ensemble.advance(1000))
+    await stopOwn()
+    expect((await refused(schedule.trigger(), 'UNIMPLEMENTED')).message).to.include('0.13')
+    expect(runs).to.deep.equal(['own 1', 'old 2'])
+    await stopOld()
+    expect([runs, dues.size]).to.deep.equal([['own 1', 'old 2', 'next 1'], 2])
   })
 })

@@ -4,7 +4,7 @@
  */
 import { filter, map } from 'rxjs'
 import { CHILDREN_AT } from '../../../lib/client/calls/recipe-calls.ts'
-import type { Created, MultiOp } from '../../../lib/client/calls/transaction.ts'
+import { type Created, type MultiOp, op } from '../../../lib/client/calls/transaction.ts'
 import { Client } from '../../../lib/client/client.ts'
 import type { SubtreeZnode } from '../../../lib/client/streams/streams.ts'
 import { Watches } from '../../../lib/client/streams/watches.ts'
@@ -20,6 +20,8 @@ import { PerPath } from '../../../lib/recipes/lease/per-path.ts'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.ts'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.ts'
 import { ScheduleExpression } from '../../../lib/recipes/schedule/schedule-expression.ts'
+import { RunRequests } from '../../../lib/recipes/schedule/schedule-trigger.ts'
+import { StateWriter } from '../../../lib/recipes/schedule/state-writer.ts'
 import { Topic } from '../../../lib/recipes/topic/topic.ts'
 import { ObservableWork } from '../../../lib/recipes/work/observable-work.ts'
 import { channelLeaseMutants } from '../channels/channel-mutants.ts'
@@ -357,6 +359,40 @@ export const recipeMutants: readonly RecipeMutant[] = [
         return function (this: ScheduleExpression, saved, moment) {
           const adopted = adopt.call(this, saved, moment)
           return adopted && { state: adopted.state }
+        }
+      }),
+  },
+  {
+    name: 'the end of a run drops the requests that came during it',
+    rows: ['K25'],
+    scenario: { recipes: ['triggered-schedule'] },
+    apply: () =>
+      replaceMethod(StateWriter.prototype, 'save', save => {
+        return function (this: StateWriter, state, deletion) {
+          return save.call(this, state, state.running ? deletion : op.delete('/recipes/triggered-schedule/trigger'))
+        }
+      }),
+  },
+  {
+    name: 'a triggered run takes the place of the next regular one',
+    rows: ['K25'],
+    scenario: { recipes: ['triggered-schedule'] },
+    apply: () =>
+      replaceMethod(StateWriter.prototype, 'save', save => {
+        return function (this: StateWriter, state, deletion) {
+          return save.call(this, deletion ? { ...state, since: state.running!.due + 2000 } : state, deletion)
+        }
+      }),
+  },
+  {
+    name: 'the leader of a schedule overlooks requests',
+    rows: ['K25'],
+    scenario: { recipes: ['triggered-schedule'] },
+    apply: () =>
+      replaceMethod(RunRequests.prototype, 'isPending', isPending => {
+        return async function (this: RunRequests) {
+          await isPending.call(this)
+          return false
         }
       }),
   },

@@ -58,6 +58,12 @@ describe('simulation of leases and recipes', function () {
     expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
   })
 
+  it('K25: holds for a schedule that is triggered', async () => {
+    const runs = []
+    for (const seed of [1, 2]) runs.push(await recipeRun(seed, { scenario: { recipes: ['triggered-schedule'] } }))
+    expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
+  })
+
   it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
     const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
     expect(violation, violation?.message).to.equal(undefined)

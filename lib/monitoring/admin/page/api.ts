@@ -82,6 +82,7 @@ export interface Change {
     | 'create'
     | 'delete'
     | 'restore'
+    | 'trigger'
     | 'put-back'
     | 'put-back-all'
     | 'discard'

@@ -1,7 +1,8 @@
 /** The screens of services, leaders and locks, schedules and rate limits. Each row links to its znode. */
 import type { Rows } from '../../../model/messages/inspection.ts'
 import type { Answers, Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.ts'
-import { type Content, h, svg, update } from './dom.ts'
+import { showDialog } from './dialog.ts'
+import { action, type Content, h, onAction, svg, update } from './dom.ts'
 import { listScreen } from './list-screen.ts'
 import { currentRoute, hrefOf, type Screen } from './route.ts'
 import {
@@ -169,10 +170,27 @@ export function lockCard(lock: LockView): Content {
 
 export function schedulesScreen(): Screen {
   const example = "await (await Schedule.open(zk, '/schedules/report', '0 2 * * *')).run(job)"
-  const headings = ['Schedule', 'When', 'Last run', 'Next run', 'Run by']
-  return listScreen('Schedules', FILTER, {
-    schedules: list =>
-      found(list, card(table('Schedules', headings, list.rows.map(scheduleRow))), 'schedules', example),
+  const headings = ['Schedule', 'When', 'Last run', 'Next run', 'Run by', 'Actions']
+  let shown: readonly ScheduleView[] = []
+  const screen = listScreen('Schedules', FILTER, {
+    schedules(list) {
+      shown = list.rows
+      return found(list, card(table('Schedules', headings, list.rows.map(scheduleRow))), 'schedules', example)
+    },
+  })
+  onAction(screen.element, { trigger: path => showTriggerDialog(shown.find(row => row.path === path)!) })
+  return screen
+}
+
+function showTriggerDialog({ path, running, last }: ScheduleView): void {
+  const effect = h('p', {}, 'If the job is running, this run follows it. The regular runs go on.')
+  const change = { name: 'trigger', parameters: { path, after: `${(running ?? last)?.began ?? 0}` } } as const
+  showDialog(['Run ', typed(path), ' now?'], effect, {
+    verb: 'Run it',
+    progress: 'Triggering…',
+    change: () => change,
+    outcome: () => `A run of ${path} is triggered.`,
+    done: () => document.querySelector('h1')?.focus(),
   })
 }
 
@@ -185,6 +203,11 @@ function scheduleRow({ path, cron, timeZone, running, last, next, leader, proces
     [running && runOf(running, state), last && runOf(last), !running && !last && 'none yet'],
     next === undefined ? NONE : [h('p', {}, relativeTime(next)), soft(time(next))],
     leader === undefined ? badge('bad', 'no process') : [h('p', {}, typed(leader)), others],
+    h(
+      'div',
+      { class: 'actions changes' },
+      leader !== undefined && cron !== 'off' && action('Run now', 'trigger', path),
+    ),
   ]
 }
 

@@ -241,6 +241,22 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     expect(runs).to.deep.equal(['run'])
   })
 
+  it('makes a triggered run in the process that leads, and one more for the requests during it', async () => {
+    const other = await open(3, '0 0 1 7 *')
+    expect(await resultOf(other.trigger())).to.equal('NO_MEMBER')
+    const { promise: finished, resolve: finish } = Promise.withResolvers<void>()
+    await observe(3)
+    for (const id of [1, 2]) await start(id, () => finished, '0 0 1 7 *')
+    await other.trigger()
+    await bench.until(() => runs.length === 1)
+    await Promise.all([other.trigger(), other.trigger()])
+    finish()
+    await bench.until(() => runs.length === 2 && states.at(-1)?.running === undefined && last() !== undefined)
+    await bench.settle()
+    expect(runs.map(run => run[0])).to.deep.equal(['1', '1'])
+    expect(last()).to.include({ outcome: 'done', by: '1' })
+  })
+
   it('ends with its client', async () => {
     const zk = await bench.client(1)
     const schedule = await Schedule.open(zk, '/schedules/report', '@daily')

@@ -23,6 +23,7 @@ import { rateLimiterTrial } from './rate-limiter-trial.ts'
 import { readWriteLockTrial } from './read-write-lock-trial.ts'
 import { liveScheduleTrial } from './schedules/live-schedule-trial.ts'
 import { scheduleTrial } from './schedules/schedule-trial.ts'
+import { triggeredScheduleTrial } from './schedules/triggered-schedule-trial.ts'
 import { semaphoreTrial } from './semaphore-trial.ts'
 import { sharedTrial } from './shared-trial.ts'
 import { topicTrial } from './topic-trial.ts'
@@ -58,6 +59,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'lead-stream': leadStreamTrial,
   'live-schedule': liveScheduleTrial,
   'queue-keys': queueKeysTrial,
+  'triggered-schedule': triggeredScheduleTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -65,10 +67,13 @@ export const trials = { ...drawnTrials, ...separateTrials }
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
- * So would `live-schedule` and `queue-keys`.
+ * So would `live-schedule`, `queue-keys` and `triggered-schedule`.
  */
 export const fleetTrials = Object.keys(trials).filter(
-  name => !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule', 'queue-keys'].includes(name),
+  name =>
+    !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule', 'queue-keys', 'triggered-schedule'].includes(
+      name,
+    ),
 )
 
 interface Run

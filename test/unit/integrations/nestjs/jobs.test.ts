@@ -2,19 +2,20 @@ import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provi
 import { expect } from 'chai'
 import { BehaviorSubject, defer, Observable } from 'rxjs'
 import * as z from 'zod'
-import { Client, json, type StartedClient, text } from '../../../../lib/index.ts'
+import { Client, json, type Settings, type StartedClient, text } from '../../../../lib/index.ts'
 import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.ts'
 import {
   type CronTime,
   FleetCron,
   type FleetCronOptions,
+  getSettingsToken,
   OnLeader,
   QueueWorker,
   VivariumModule,
 } from '../../../../lib/integrations/nestjs/index.ts'
 import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.ts'
 import { aborted } from '../../../../lib/platform/waits.ts'
-import { type CheckedItem, Queue, type QueueItem } from '../../../../lib/recipes/index.ts'
+import { type CheckedItem, Queue, type QueueItem, Schedule } from '../../../../lib/recipes/index.ts'
 import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.ts'
 import { openEnsemble } from '../../../../lib/testing/index.ts'
 import { applications, decorate, jobClass } from '../../../support/peers/nest-application.ts'
@@ -59,6 +60,20 @@ describe('the jobs of a Nest application', () => {
       expect(new Set(runs.map(({ member }) => member)).size).to.equal(3)
       expect(log.lines).to.have.length(1)
       expect(log.lines[0]).to.match(/^warn \[Vivarium\] Jobs.run stops, because the client has ended/)
+    })
+
+    it('runs when another instance has changed a setting and triggers it', async () => {
+      const defaults = { batch: 1 }
+      const imports = [VivariumModule.registerSettings('shop', '/config/shop', { defaults })]
+      const shopOf = (app: typeof web) => app.get<Settings<typeof defaults>>(getSettingsToken('shop'))
+      const batches: number[] = []
+      const job = jobClass(FleetCron('/schedules/tick', '0 0 1 7 *'), () => batches.push(shopOf(worker).value.batch))
+      const worker = await bootOn(1, [job], { imports })
+      const web = await bootOn(2, [], { imports })
+      await shopOf(web).change({ batch: 50 })
+      await (await Schedule.open(web.get(Client), '/schedules/tick', '0 0 1 7 *')).trigger()
+      await ensemble.until(() => batches.length > 0)
+      expect([batches, log.lines]).to.deep.equal([[50], []])
     })
 
     it('follows an observable of its provider, as a worker does with its concurrency', async () => {
