@@ -29,8 +29,8 @@ export class PostgresStore implements Store {
   }
   readonly #fleet: string
   readonly #connections: Connections
-  /** By name, the row that this adapter has last updated. */
-  readonly #updated = new Map<string, Columns>()
+  /** By name, the row that this adapter has last updated, with the parameters that find it. */
+  readonly #updated = new Map<string, { readonly version: string; readonly values: readonly unknown[] }>()
 
   /** Throws BAD_OPTIONS. */
   constructor({ url, fleet }: { readonly url: string; readonly fleet: string }) {
@@ -52,7 +52,7 @@ export class PostgresStore implements Store {
     const updated = onlyOne((await this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable))?.rows ?? [])
     if (updated === undefined) return undefined
     const written = version + expected.slice(expected.indexOf('@'))
-    this.#updated.set(name, { ...updated, version: written })
+    this.#updated.set(name, { version: written, values: [updated.ctid, updated.xmin, version, updated.started] })
     return written
   }
 
@@ -78,9 +78,9 @@ export class PostgresStore implements Store {
 
   /** Resolves with false unless the guard is the row that this adapter has last updated. */
   async #guarded(sql: string, values: unknown[], guard: Guard, signal: AbortSignal): Promise<boolean> {
-    const { ctid, xmin, version } = this.#updated.get(guard.name) ?? {}
-    if (version !== guard.version) return false
-    const result = await this.#query(sql, [this.#fleet, ...values, ctid, xmin, version], signal).catch(unlessNoTable)
+    const updated = this.#updated.get(guard.name)
+    if (updated?.version !== guard.version) return false
+    const result = await this.#query(sql, [this.#fleet, ...values, ...updated.values], signal).catch(unlessNoTable)
     return result?.rowCount === 1
   }
 

@@ -13,6 +13,7 @@ export const CREATE = `do $$ begin
 exception when unique_violation or duplicate_schema or duplicate_table or duplicate_object then null;
 end $$`
 
+const STARTED = 'extract(epoch from pg_postmaster_start_time())::text'
 /**
  * A promotion changes it, and a restart does not. The new timeline moves from the state of the recovery to that of the
  * next checkpoint, so they are read in that order. Aurora refuses those functions, so each restart counts there.
@@ -20,7 +21,7 @@ end $$`
 const TIMELINE = `case when to_regprocedure('aurora_version()') is null
   then (pg_control_system()).system_identifier || '-' ||
     greatest((pg_control_recovery()).min_recovery_end_timeline, (pg_control_checkpoint()).timeline_id)
-  else extract(epoch from pg_postmaster_start_time())::text end`
+  else ${STARTED} end`
 const KEY = 'fleet = $1 and name = $2'
 /**
  * They hold for this transaction, whatever the server or the role has. The warning tells of a cancelled wait for the
@@ -33,7 +34,8 @@ const UNLESS_PRESENT = 'on conflict (fleet, name) do nothing'
 export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${SETTINGS}
   ${UNLESS_PRESENT} returning ${TIMELINE} as timeline`
 export const UPDATE = `update vivarium.objects set version = $3, data = $4
-  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS} returning ctid::text, xmin::text`
+  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS}
+  returning ctid::text, xmin::text, ${STARTED} as started`
 export const DELETE = `delete from vivarium.objects where ${KEY} and ${SETTINGS}`
 /** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
 const select = (columns: string, rows = KEY) => `select pg_is_in_recovery()::text as replica, ${columns}
@@ -46,9 +48,10 @@ const RANGE = 'name > $2 and name <= $3'
 /**
  * The row that this process has last updated, on this timeline. By its key, the server would visit all its old
  * versions while vacuum is held back. A restored dump has the same version, but another `xmin`, and may lack frames.
+ * A primary keeps its timeline while it runs, and its start costs no read of a file.
  */
 const GUARD = `vivarium.objects
-  where ctid = $4::tid and xmin = $5::xid and version || '@' || ${TIMELINE} = $6 and ${SETTINGS}`
+  where ctid = $4::tid and xmin = $5::xid and version = $6 and ${STARTED} = $7 and ${SETTINGS}`
 /** `for key share` would let an update of the guard pass before this commit, and its writer would miss the row. */
 export const INSERT_ROW = `insert into vivarium.objects (fleet, name, version, data)
   select $1, $2, '', $3 from ${GUARD} for share ${UNLESS_PRESENT}`

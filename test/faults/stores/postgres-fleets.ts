@@ -2,14 +2,18 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.ts'
+import { FORMER_RELEASE } from '../../release/former/exceptions.ts'
+import { buildPackage } from '../../release/upgrade/releases.ts'
+import { builtFile, root } from '../../support/built.ts'
 import { vivarium } from '../../support/command-line.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { OF_READER, RunningProgram } from '../../support/running-program.ts'
 import { temporaryFolder } from '../../support/temporary-folders.ts'
+import { eventually } from '../../support/until.ts'
 import { PASSWORD, PostgresServer } from './postgres-server.ts'
 
-const MEMBER = join(import.meta.dirname, 'postgres-member.mjs')
+/** It imports the package in whose folder it runs. */
+const MEMBER = readFileSync(join(import.meta.dirname, 'postgres-member.mjs'), 'utf8')
 const SECRET = { VIVARIUM_SECRET: 'the secret of a fleet on PostgreSQL' }
 /** Shorter than the defaults, so that the wait after a failover takes 18 s. */
 const TIMES = { storeLeaseMs: 8000, sessionTimeoutMaxMs: 10_000 }
@@ -21,12 +25,12 @@ describe('a fleet on PostgreSQL', function () {
   let folder: string
   let members: RunningProgram[]
 
-  const add = async (url: string, options: object = TIMES, variables = {}) => {
+  const add = async (url: string, options: object = TIMES, variables = {}, release = root) => {
     const [port] = await freePorts(1)
     const place = { VIVARIUM_STORE: url, VIVARIUM_ADDRESS: '127.0.0.1', VIVARIUM_PEER_PORT: `${port}`, TMPDIR: folder }
     const env = { ...OF_READER, ...SECRET, ...place, VIVARIUM_LOG_LEVEL: 'debug', ...variables }
-    const words = [MEMBER, JSON.stringify(options)]
-    members.push(new RunningProgram(process.execPath, words, { cwd: folder, env, lineWaitMs: LINE_WAIT_MS }))
+    const words = ['--input-type=module', '-e', MEMBER, JSON.stringify(options)]
+    members.push(new RunningProgram(process.execPath, words, { cwd: release, env, lineWaitMs: LINE_WAIT_MS }))
     return members.at(-1)!
   }
   const next = (member: RunningProgram, line: RegExp) => member.line(line, member.lines.length)
@@ -41,16 +45,26 @@ describe('a fleet on PostgreSQL', function () {
   const wordsAfter = (word: string, lines: readonly string[]) =>
     lines.filter(line => line.startsWith(`${word} `)).map(line => line.split(' ').slice(1))
   /** Kills all members, and asks a new one for each acknowledged write. */
-  const expectAllWrites = async (url: string) => {
+  const expectAllWrites = async (url: string, release = root) => {
     await Promise.all(members.map(each => each.kill()))
     const written = members.flatMap(({ lines }) => wordsAfter('wrote', lines).map(([path]) => path!.slice(1)))
-    await allWrite([await add(url)])
+    await allWrite([await add(url, TIMES, {}, release)])
     const { stdout, stderr } = await vivarium(['ls', '/', '--server', url], { env: SECRET })
     const kept = new Set(stdout.split('\n'))
     expect(
       written.filter(name => !kept.has(name)),
       stderr,
     ).to.eql([])
+  }
+  /** An index that names a journal in rows has format 4. */
+  const untilJournal = (url: string, isNamed = true) => {
+    const index = `vivarium.objects where fleet = '${new URL(url).searchParams.get('fleet')}' and name = 'backup'`
+    const hasRows = () => server.sql(`select get_byte(data, 4) = 4 from ${index}`)
+    return eventually(async () => expect(await hasRows()).to.equal(isNamed ? 't' : 'f'), 90_000, 250)
+  }
+  const stop = async (member: RunningProgram) => {
+    member.signal('SIGTERM')
+    expect(await member.ended, member.lines.slice(-20).join('\n')).to.eql({ code: 0, signal: null })
   }
 
   before(() => {
@@ -83,6 +97,7 @@ describe('a fleet on PostgreSQL', function () {
       await allWrite(all)
       server.signal('SIGSTOP')
       await Promise.all(all.map(each => next(each, /^looking/))).finally(() => server.signal('SIGCONT'))
+      await untilJournal(url)
       await allWrite(all)
       await expectAllWrites(url)
     })
@@ -90,13 +105,73 @@ describe('a fleet on PostgreSQL', function () {
     it(`stores again what a promoted replica lacks (${at})`, async () => {
       const url = server.url({ at })
       const all = await begin(2, url)
+      await untilJournal(url)
       const failOver = await server.replicate()
       for (let round = 0; round < 20; round++) await allWrite(all)
       await failOver()
       for (let round = 0; round < 3; round++) await allWrite(all)
       await expectAllWrites(url)
     })
+
+    it(`keeps each write in a rollout from the former release and back (${at})`, async () => {
+      const [url, former, fleet] = [server.url({ at }), join(temporaryFolder(), 'former'), [] as RunningProgram[]]
+      await buildPackage(FORMER_RELEASE, former)
+      const replace = async (release: string) => {
+        fleet.push(await add(url, TIMES, {}, release))
+        await allWrite(fleet)
+        if (fleet.length > 2) await stop(fleet.shift()!)
+        await allWrite(fleet)
+      }
+      for (const release of [former, former, root]) await replace(release)
+      await untilJournal(url, false)
+      await replace(root)
+      await untilJournal(url)
+      await replace(former)
+      await untilJournal(url, false)
+      await replace(former)
+      await expectAllWrites(url, former)
+    })
   }
+
+  it('goes back to the former release after a crash, through a start and a stop of this one', async () => {
+    const [url, former] = [server.url(), join(temporaryFolder(), 'former')]
+    await buildPackage(FORMER_RELEASE, former)
+    const [crashed] = await begin(1, url)
+    await untilJournal(url)
+    await allWrite([crashed!])
+    await crashed!.kill()
+    const refused = await add(url, TIMES, {}, former)
+    await refused.line(/DATA_TOO_NEW/)
+    await refused.kill()
+    await stop((await begin(1, url))[0]!)
+    await expectAllWrites(url, former)
+  })
+
+  it('stores again what a restored dump lacks', async () => {
+    const url = server.url()
+    const all = await begin(2, url)
+    await untilJournal(url)
+    const restore = await server.save()
+    for (let round = 0; round < 20; round++) await allWrite(all)
+    // A leader that finds no table creates one, and pg_restore would then complain.
+    await restore('--clean', '--single-transaction')
+    for (let round = 0; round < 3; round++) await allWrite(all)
+    await expectAllWrites(url)
+  })
+
+  it('shows the journal to a role that may only read', async () => {
+    const fleet = 'shown'
+    const [member] = await begin(1, server.url({ fleet }))
+    await untilJournal(server.url({ fleet }))
+    const [, path] = await next(member!, /^wrote (.*)/)
+    await member!.kill()
+    await server.sql(`create role reader login password '${PASSWORD}';
+      grant usage on schema vivarium to reader; grant select on vivarium.objects to reader`)
+    const file = join(temporaryFolder(), 'saved')
+    const words = ['backup', file, '--store', server.url({ fleet, role: 'reader' })]
+    const { stderr } = await vivarium(words, { env: SECRET })
+    expect(readFileSync(file, 'latin1'), stderr).to.include(path)
+  })
 
   it('lets one voter wait for the leases of the other, whose claim a promoted replica lacks', async () => {
     const url = server.url()

@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import { start } from 'vivarium'
 import { Lock } from 'vivarium/recipes'
 
-const zk = await start({ peer: JSON.parse(process.argv[2]), wait: true, timeout: 90_000 })
+const zk = await start({ peer: JSON.parse(process.argv[1]), wait: true, stopOnSignal: true, timeout: 90_000 })
 console.log(inspect([zk, zk.health(), await zk.metrics(), zk.peer?.status], { depth: 6, showHidden: true }))
 
 async function repeat(work) {
