@@ -3,7 +3,7 @@
  * - A process that waits for a lock or a replica does not notice the end of its connection. So a failed statement
  *   keeps its place, until the server says that it has ended. A pooler hides the process, so a comment names it.
  * - No statement is cancelled, because that would make a commit visible without its replica.
- * - A failure closes the idle connections too. After a failover they may lead to a replica, or to nothing.
+ * - A failed or overdue statement closes the idle connections. After a failover they may lead to a replica, or nowhere.
  */
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '../../platform/clock.ts'
@@ -18,6 +18,8 @@ import { RUNNING } from './statements.ts'
 const PROCESSES_MAX = 4
 const IDLE_MS = 10_000
 const COUNT_MS = 5000
+/** Shorter than the time after which an upload takes the group of a frame. */
+const OVERDUE_MS = 900
 
 interface Named {
   readonly connection: Connection
@@ -104,8 +106,9 @@ export class Connections {
 
   async #run(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
     const { connection, comment } = this.#takeIdle() ?? (await this.#open(signal))
+    const cancelOverdue = this.#clock.schedule(OVERDUE_MS, () => this.#closeIdle())
     try {
-      const result = await connection.query(comment + sql, values, signal)
+      const result = await connection.query(comment + sql, values, signal).finally(cancelOverdue)
       const cancelExpiry = this.#isClosed ? undefined : this.#clock.schedule(IDLE_MS, () => void connection.close())
       if (cancelExpiry) this.#idle.push({ connection, comment, cancelExpiry })
       return result
