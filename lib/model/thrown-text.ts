@@ -52,10 +52,7 @@ export function messageOf(inner: unknown): string {
  *
  * @param own the text of the value itself
  */
-export function allMessages(
-  thrown: unknown,
-  own = textOf(isError(thrown) ? fieldOf(thrown, 'message') : thrown),
-): string {
+export function allMessages(thrown: unknown, own = ownText(thrown)): string {
   const messages = [...new Set([own, ...withInnerErrors(thrown).slice(1).map(messageOf)])].filter(Boolean)
   const joined = (share: number): string => {
     let text = ''
@@ -68,6 +65,14 @@ export function allMessages(
   const whole = joined(MESSAGES_LENGTH_MAX)
   const text = whole.length <= MESSAGES_LENGTH_MAX ? whole : joined(shareOf(messages))
   return text.slice(0, MESSAGES_LENGTH_MAX).toWellFormed()
+}
+
+/** `textOf` would show the stack of an error in a field of a plain object. */
+function ownText(thrown: unknown): string {
+  if (isError(thrown)) return textOf(fieldOf(thrown, 'message'))
+  if (fieldOf(thrown, 'constructor') !== Object) return textOf(thrown)
+  const fields = unlessThrows(() => Object.entries(thrown as object)) ?? []
+  return textOf(Object.fromEntries(fields.map(([name, value]) => [name, isError(value) ? messageOf(value) : value])))
 }
 
 /** An error often repeats the message of its cause. `job 10` does not repeat `job 1`. */

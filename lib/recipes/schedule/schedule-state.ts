@@ -24,7 +24,7 @@ export interface EndedRun extends ScheduledRun {
   readonly ended: Date
   /** `interrupted`: its process stopped, died or lost its lease, and no attempt is left or the next run is due. */
   readonly outcome: 'done' | 'failed' | 'interrupted'
-  /** The first 1000 characters of what the job threw. */
+  /** The messages of what the job threw and of the errors inside it, in up to 1000 characters. */
   readonly error?: string | undefined
 }
 

@@ -5,7 +5,7 @@ import { Subscription } from 'rxjs'
 import { type Client, json } from '../../../../lib/index.ts'
 import { allMessages } from '../../../../lib/model/thrown-text.ts'
 import { type Logger, logLine } from '../../../../lib/platform/logger.ts'
-import { Queue } from '../../../../lib/recipes/index.ts'
+import { Queue, Schedule } from '../../../../lib/recipes/index.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 import { resultOf, upTo } from '../../../support/peers/observations.ts'
 
@@ -69,6 +69,13 @@ for (const [name, thrown] of Object.entries(forms))
       await resultOf(queue.work(job, { timeout: 2000 }))
       expectKept(item!.lastError, (await queue.dead())[0]!.reason)
     })
+
+    it('are kept by a schedule', async () => {
+      const schedule = await Schedule.open(zk, '/s', '* * * * *')
+      void resultOf(schedule.run(job))
+      await ensemble.advance(61_000)
+      expectKept((await zk.get('/s/state')).value!.last.error)
+    })
   })
 
 describe('the messages of an error', () => {
@@ -76,6 +83,10 @@ describe('the messages of an error', () => {
     const cause = Object.assign(new Error('401'), { token: 'secret', error: 'secret', cause: { token: 'secret' } })
     const error = new AggregateError([cause, { message: 'invalid', value: 'secret' }, null], 'outer')
     expect(allMessages(error)).to.equal('outer: 401: invalid')
+  })
+
+  it('have no stack of an error in a plain object', () => {
+    expect(allMessages({ status: 502, cause: inner() })).to.equal("{ status: 502, cause: 'first' }: second")
   })
 
   it('come once, unless one only begins like another', () => {
