@@ -242,9 +242,10 @@ export class KeyedItems {
 
   #checkRemoval(id: string, put: KeyedPut, state: State): void {
     const calls = [...this.#removals].filter(removal => removal.state === state)
-    if (calls.length === 0) throw new Violation('K22', `${put.value} is removed, and no call has asked for that`)
+    const row = [...this.#itemRemovals].some(call => call.id === id) ? 'K24' : 'K22'
+    if (calls.length === 0) throw new Violation(row, `${put.value} is removed, and no call has asked for that`)
     if (calls.every(({ confirmed }) => confirmed !== undefined && confirmed.get(id) !== put))
-      throw new Violation('K22', `${put.value} is removed, and was not ${state} at the confirmation`)
+      throw new Violation(row, `${put.value} is removed, and was not ${state} at the confirmation`)
   }
 
   #checkDeath(id: string): void {

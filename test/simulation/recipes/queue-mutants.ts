@@ -81,6 +81,18 @@ export const queueMutants: readonly RecipeMutant[] = [
       }),
   },
   {
+    name: 'remove deletes whichever put has the id',
+    rows: ['K24'],
+    scenario: keys,
+    apply: () =>
+      replaceMethod(Queue.prototype, 'remove', remove => {
+        return async function (this: Queue<unknown>, item, options) {
+          const current = (await this.items({ timeout: options?.timeout })).find(({ id }) => id === item.id)
+          return remove.call(this, current ?? item, options)
+        }
+      }),
+  },
+  {
     name: 'a worker keeps a slot at concurrency 0',
     rows: ['K23'],
     scenario: keys,

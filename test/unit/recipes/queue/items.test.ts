@@ -65,12 +65,14 @@ describe('the items of a queue', () => {
       expect(paged).to.deep.equal(all).and.have.members(upTo(30))
     })
 
-    it('in a full page, although the first items end meanwhile', async () => {
-      for (const first of [0, 1000, 2000]) await queue.putAll(upTo(1000).map(n => first + n))
-      const listing = queue.items({ limit: 5 })
-      await ensemble.advance(4)
-      await zk.multi(upTo(7).map(n => op.delete(`/q/entries/entry-100-000000000${n - 1}`)))
-      expect((await listing).map(({ value }) => value)).to.deep.equal([8, 9, 10, 11, 12])
+    it('in a full page, although the first names are those of items that are gone', async () => {
+      for (const first of [0, 1000, 2000])
+        await queue.putAll(
+          upTo(1000).map(n => first + n),
+          { delay: 60_000 },
+        )
+      await zk.multi((await queue.items({ limit: 7 })).map(({ id }) => op.delete(`/q/entries/${id}`)))
+      expect(await values({ status: 'delayed', limit: 5 })).to.deep.equal([8, 9, 10, 11, 12])
       expect(await queue.items()).to.have.lengthOf(100)
     })
 
@@ -168,12 +170,15 @@ describe('the items of a queue', () => {
     it('but not a put that comes between the read and the write', async () => {
       const other = new Queue(await open(2), '/q')
       const results = new Set<boolean>()
-      for (const ms of upTo(12)) {
+      for (const ms of upTo(20)) {
         await queue.put('old', { key: 'a' })
         const old = await only()
-        const putting = other.put('new', { key: 'a' })
-        await ensemble.advance(ms)
-        results.add((await Promise.all([queue.remove(old), putting]))[0])
+        const inMs = (wait: number) => new Promise<void>(resolve => ensemble.clock.schedule(wait, resolve))
+        const calls = [
+          inMs(10).then(() => queue.remove(old)),
+          inMs(ms).then(() => other.put('new', { key: 'a' })),
+        ] as const
+        results.add((await ensemble.run(Promise.all(calls)))[0])
         expect(await values()).to.deep.equal(['new'])
       }
       expect(results.size).to.equal(2)
