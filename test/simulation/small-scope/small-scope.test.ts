@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { WITH_SEED_OFFSET } from '../../support/children.ts'
 
 /** Runs the search in a separate process, because open-fields.mjs changes the cores there. */
 function search(...args: readonly string[]): { readonly status: number | null; readonly said: string } {
-  const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url))
+  const pathOf = (name: string) => join(import.meta.dirname, name)
   const command = [WITH_SEED_OFFSET, '--import', pathOf('./open-fields.mjs'), pathOf('./main.ts'), ...args]
   const { status, stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' })
   return { status, said: `${stdout}${stderr}` }

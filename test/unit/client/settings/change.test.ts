@@ -1,5 +1,4 @@
 /** `change` and `reset` of settings. */
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import * as z from 'zod'
 import { SettingsDraft } from '../../../../lib/client/settings/change/settings-draft.ts'
@@ -135,7 +134,7 @@ describe('W23: a change of settings from code', () => {
   })
 
   it('refuses a key that this process gets from a variable or a file', async () => {
-    const file = fileURLToPath(import.meta.url)
+    const file = import.meta.filename
     const variables = { APP_RETRIES: '7', APP_TLS__KEY_FILE: file }
     const own = await settings(zk, PATH, { defaults, env: 'APP', variables })
     const changes = [{ retries: 7 }, { tls: { ...own.value.tls } }, { tls: null as never }]
