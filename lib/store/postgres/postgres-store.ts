@@ -11,11 +11,30 @@ import type { Guard, NameRange, Store, StoredObject, StoreTraits } from '../stor
 import { POSTGRES_TRAITS } from '../store-url.ts'
 import { Connections } from './connections.ts'
 import { explain, hasState, NO_KEY, ROLLED_BACK, unlessNoTable } from './postgres-errors.ts'
-import { CREATE, DELETE, DELETE_ROWS, HAS, INSERT, INSERT_ROW, READ, READ_ROWS, UPDATE } from './statements.ts'
+import {
+  CREATE,
+  DELETE,
+  DELETE_ROWS,
+  HAS,
+  INSERT,
+  INSERT_ROW,
+  READ,
+  READ_AT,
+  READ_ROWS,
+  UPDATE,
+  UPDATE_AT,
+} from './statements.ts'
 
 const ATTEMPTS_MAX = 4
 
 type Columns = PostgresResult['rows'][number]
+
+interface UpdatedRow {
+  readonly version: string
+  readonly ctid: unknown
+  /** The parameters of the statements that it guards. */
+  readonly values: readonly unknown[]
+}
 
 export class PostgresStore implements Store {
   readonly maxBytes = 16 * 1024 * 1024
@@ -29,8 +48,8 @@ export class PostgresStore implements Store {
   }
   readonly #fleet: string
   readonly #connections: Connections
-  /** By name, the row that this adapter has last updated, with the parameters that find it. */
-  readonly #updated = new Map<string, { readonly version: string; readonly values: readonly unknown[] }>()
+  /** By name, the row that this adapter has last updated. */
+  readonly #updated = new Map<string, UpdatedRow>()
 
   /** Throws BAD_OPTIONS. */
   constructor({ url, fleet }: { readonly url: string; readonly fleet: string }) {
@@ -39,6 +58,10 @@ export class PostgresStore implements Store {
   }
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
+    const own = this.#updated.get(name)
+    const found = own && objectIn(await this.#select(READ_AT, [name, own.ctid], signal))
+    if (found !== undefined) return found
+    if (this.#updated.get(name) === own) this.#updated.delete(name)
     return objectIn(await this.#select(READ, [checkName(name)], signal))
   }
 
@@ -49,10 +72,15 @@ export class PostgresStore implements Store {
       const [created] = (await this.#insert(row, signal)).rows
       return created && `${version}@${created.timeline}`
     }
-    const updated = onlyOne((await this.#query(UPDATE, [...row, expected], signal).catch(unlessNoTable))?.rows ?? [])
+    const own = this.#updated.get(name)
+    const update = async (sql: string, ...place: unknown[]) =>
+      onlyOne((await this.#query(sql, [...row, expected, ...place], signal).catch(unlessNoTable))?.rows ?? [])
+    // `vacuum full` moves a row.
+    const updated = (own?.version === expected && (await update(UPDATE_AT, own.ctid))) || (await update(UPDATE))
     if (updated === undefined) return undefined
     const written = version + expected.slice(expected.indexOf('@'))
-    this.#updated.set(name, { version: written, values: [updated.ctid, updated.xmin, version, updated.started] })
+    const { ctid, xmin, started } = updated
+    this.#updated.set(name, { version: written, ctid, values: [ctid, xmin, version, started] })
     return written
   }
 

@@ -23,6 +23,8 @@ const TIMELINE = `case when to_regprocedure('aurora_version()') is null
     greatest((pg_control_recovery()).min_recovery_end_timeline, (pg_control_checkpoint()).timeline_id)
   else ${STARTED} end`
 const KEY = 'fleet = $1 and name = $2'
+/** By its key, the server would visit all old versions of the row while vacuum is held back. No index serves this. */
+const keyAt = (place: string) => `ctid = ${place}::tid and (fleet, name) is not distinct from ($1, $2)`
 /**
  * They hold for this transaction, whatever the server or the role has. The warning tells of a cancelled wait for the
  * replica. A write that waits behind such a commit gives its process back before its call times out.
@@ -33,22 +35,23 @@ const SETTINGS = `set_config('synchronous_commit', 'on', true) || set_config('cl
 const UNLESS_PRESENT = 'on conflict (fleet, name) do nothing'
 export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${SETTINGS}
   ${UNLESS_PRESENT} returning ${TIMELINE} as timeline`
-export const UPDATE = `update vivarium.objects set version = $3, data = $4
-  where ${KEY} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS}
+const update = (row: string) => `update vivarium.objects set version = $3, data = $4
+  where ${row} and version || '@' || ${TIMELINE} = $5 and ${SETTINGS}
   returning ctid::text, xmin::text, ${STARTED} as started`
+export const [UPDATE, UPDATE_AT] = [update(KEY), update(keyAt('$6'))]
 export const DELETE = `delete from vivarium.objects where ${KEY} and ${SETTINGS}`
 /** One row in any case. All columns are text, because the application may have changed the driver's parsers. */
 const select = (columns: string, rows = KEY) => `select pg_is_in_recovery()::text as replica, ${columns}
   from (select) as one left join vivarium.objects on ${rows}`
-export const READ = select(`version, encode(data, 'base64') as data, ${TIMELINE} as timeline`)
+const OBJECT = `version, encode(data, 'base64') as data, (select ${TIMELINE}) as timeline`
+export const [READ, READ_AT] = [select(OBJECT), select(OBJECT, keyAt('$3'))]
 export const HAS = select('version')
 
 /** The rows of a journal. The parameters are the fleet, a name and its data or a range of names, and the guard. */
 const RANGE = 'name > $2 and name <= $3'
 /**
- * The row that this process has last updated, on this timeline. By its key, the server would visit all its old
- * versions while vacuum is held back. A restored dump has the same version, but another `xmin`, and may lack frames.
- * A primary keeps its timeline while it runs, and its start costs no read of a file.
+ * The row that this process has last updated. A restored dump has the same version, but another `xmin`, and may lack
+ * frames. A primary keeps its timeline while it runs, and its start costs no read of a file.
  */
 const GUARD = `vivarium.objects
   where ctid = $4::tid and xmin = $5::xid and version = $6 and ${STARTED} = $7 and ${SETTINGS}`
@@ -59,10 +62,7 @@ export const DELETE_ROWS = `with guard as (select from ${GUARD}),
   deleted as (delete from vivarium.objects where fleet = $1 and ${RANGE} and exists (select from guard))
   select from guard`
 /** $4 is the name of the object. */
-export const READ_ROWS = `${select(
-  `name, version, encode(data, 'base64') as data, (select ${TIMELINE}) as timeline`,
-  `fleet = $1 and (name = $4 or ${RANGE})`,
-)} order by name`
+export const READ_ROWS = `${select(`name, ${OBJECT}`, `fleet = $1 and (name = $4 or ${RANGE})`)} order by name`
 
 /** The other statements that begin with $1. One that waits for its client ends with its connection. */
 export const RUNNING = `select query, coalesce(wait_event_type || ' ' || wait_event, 'running') as reason

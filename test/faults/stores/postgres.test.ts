@@ -69,6 +69,19 @@ describe('the statements of a store in PostgreSQL', function () {
     expect(await put(store, after.version)).to.be.a('string')
   })
 
+  it('find a row that has moved, and no other one in its former place', async () => {
+    const [store, other] = [await open(), await open()]
+    for (const step of ['read', 'write']) {
+      await put(store)
+      await server.sql('truncate vivarium.objects')
+      const version = await put(store, await put(store))
+      await put(other)
+      await server.sql('vacuum full vivarium.objects')
+      if (step === 'read') expect((await get(store))!.version).to.equal(version)
+      else expect(await put(store, version)).to.be.a('string')
+    }
+  })
+
   it('fail a commit whose wait for the replica is cancelled, also for a role that gets no warnings', async () => {
     const store = await open(`${server.url()}&options=-c%20client_min_messages%3Derror`)
     const version = await put(store)
