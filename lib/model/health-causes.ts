@@ -157,9 +157,12 @@ export function withCause({ ok, reasons, causes, safeToStop, ...stop }: Health, 
   return { ...healthOf(all, stop), safeToStop }
 }
 
+/** The codes of a member that does not serve because no leader gets a lease from the store. */
+export const leaseCodes: readonly HealthCode[] = ['store-unavailable', 'store-full', 'store-waits']
+
 /** Whether all members can have this cause while each is sound. One that is cut off cannot tell. */
 export function isOfEnsemble({ code }: HealthCause): boolean {
-  return code === 'no-quorum' || code === 'majority-lost' || code === 'catching-up' || code === 'cut-off'
+  return ['no-quorum', 'majority-lost', 'catching-up', 'cut-off', ...leaseCodes].includes(code)
 }
 
 /** The health of a peer whose part in the quorum is unknown, so that it does not count as safe to stop. */

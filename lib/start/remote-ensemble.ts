@@ -15,7 +15,9 @@ import type { Remote } from './started-client.ts'
 import type { VariableName, Variables } from './variables.ts'
 
 const NEXT_STEP = 'Check VIVARIUM_CONNECT and the network, then whether a majority of the servers runs'
-const WITH_STORE = `${NEXT_STEP}. If they have several networks, set their VIVARIUM_ADDRESS to a shared subnet`
+const WITH_STORE =
+  'Check the store first if the message names it. ' +
+  `Otherwise: ${NEXT_STEP}. If they have several networks, set their VIVARIUM_ADDRESS to a shared subnet`
 
 /** @param open the simulation has its own network */
 export async function openRemote(

@@ -65,6 +65,8 @@ export class Browser {
     }
     this.#child.once('error', end('does not start'))
     this.#child.once('close', end('has ended'))
+    // The pipes of a browser that is killed may be reset. Its calls reject at `close`.
+    for (const pipe of this.#child.stdio) pipe?.on('error', () => undefined)
     let rest = ''
     const answers = this.#child.stdio[4] as Readable
     answers.setEncoding('utf8').on('data', (text: string) => {

@@ -37,7 +37,7 @@ import { describePeer } from './entries.ts'
 import { requester } from './exchange.ts'
 import { resumeFixedList } from './fixed-list.ts'
 import { JoinState } from './join-state.ts'
-import { missingQuorum } from './missing-quorum.ts'
+import { leaseCause, missingQuorum } from './missing-quorum.ts'
 import { compareAddresses, type Found, PeerQuery, type QueryResult } from './peer-query.ts'
 import { passConsent } from './recovery/requests.ts'
 import { takeOver } from './recovery/takeover.ts'
@@ -46,6 +46,9 @@ import { waitLog } from './wait-log.ts'
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const ASK_FURTHER_AFTER_MS = 3000
 const TURN_CHECK_MS = 250
+const COMPARE_ACCESS =
+  'This instance can read the store. Check that the voters can read and write it. If they have a former password, ' +
+  'restart them all: see docs/operating/store.md#a-new-password'
 
 export class JoiningPeer {
   readonly #context: JoiningContext
@@ -202,6 +205,9 @@ export class JoiningPeer {
     waitedMs: number,
     signal: AbortSignal,
   ): Promise<HealthCause> {
+    const noLease = leaseCause(view.members)
+    if (noLease !== undefined)
+      return noLease.code === 'store-unavailable' ? { ...noLease, next: COMPARE_ACCESS } : noLease
     const electing = view.members.find(member => this.#mayBeElecting(member, waitedMs))
     if (electing !== undefined) {
       // A peer without a contact does not wait for its turn.

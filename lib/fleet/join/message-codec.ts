@@ -126,6 +126,8 @@ const requests: Record<JoinRequest['kind'], Fields> = {
   admit: { ...sender, bootstrapId: optional(text(255)), update: optional(flag) },
 }
 
+const cause = record({ code: text(100), message: text(1000), next: text(1000) })
+
 const responses: Record<JoinResponse['kind'], Fields> = {
   joining: {
     self: record(description),
@@ -133,7 +135,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     expect: optional(count),
     knows: listOf(address, 0, SEEDS_MAX + 1),
     acceptor,
-    waits: record({ code: text(100), message: text(1000), next: text(1000) }),
+    waits: cause,
     contact: optional(address),
   },
   member: {
@@ -145,6 +147,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     store: optional(when(oneOf('same', 'mixed', 'other', 'unknown'))),
     lockLooksFree: optional(flag),
     hasStore: optional(flag),
+    noLease: optional(cause),
     initialVoters: optional(voters),
   },
   admitted: { memberConfig: record(memberConfig) },

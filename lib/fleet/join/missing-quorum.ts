@@ -7,22 +7,32 @@
  *   A temporary peer does not replace a permanent voter: a fleet that grows has such peers, too.
  */
 
+import type { MemberState } from '../../host/contracts/join-messages.ts'
 import { addressState, judgeEnd } from '../../host/process-end.ts'
 import { quorumCause, type SignsOfLoss } from '../../host/status/quorum-causes.ts'
-import type { HealthCause } from '../../model/health-causes.ts'
+import { blockingCause, type HealthCause, leaseCodes } from '../../model/health-causes.ts'
 import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.ts'
 import type { QueryResult } from './peer-query.ts'
 
 /** The cause of a joining peer. `view` has at least one member. */
 export function missingQuorum(view: QueryResult, discovered: readonly string[]): HealthCause {
+  const list = newestList(view)
   return quorumCause({
-    list: newestList(view),
+    list,
     present: view.members.map(({ id }) => id),
     lost: signsOfLoss(view, discovered).lostVoters,
-    hasSuccessor: true,
+    // With a store, this peer needs no operator to succeed voters that have ended.
+    hasSuccessor: voterEntries(list).some(({ process }) => process === undefined),
     loss: view.members.find(member => member.loss !== undefined)?.loss,
   })
+}
+
+/** Why no leader gets a lease from the store, by the answers of these members. */
+export function leaseCause(members: readonly MemberState[]): HealthCause | undefined {
+  const told = members.some(({ serving }) => serving) ? undefined : members.find(({ noLease }) => noLease)?.noLease
+  const code = leaseCodes.find(each => each === told?.code)
+  return code && blockingCause(code, told!.message, told!.next)
 }
 
 /** @param view has at least one member. */

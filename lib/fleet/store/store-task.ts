@@ -19,6 +19,8 @@ const SLOW_MS = 2000
 export abstract class StoreTask {
   protected readonly context: StoreContext
   #failure: HealthCause | undefined
+  /** What has decided the calls of the last round. */
+  #work: string | undefined
   #isDue = false
   #resume: (() => void) | undefined
 
@@ -37,14 +39,15 @@ export abstract class StoreTask {
     })
     for (let failures = 0; !signal.aborted;) {
       this.#isDue = false
+      const work = `${trigger} ${host.core.status.serving}`
       let ms: number
       try {
         ms = await this.run(signal)
         failures = 0
-        this.#report(undefined)
+        this.#report(undefined, work)
       } catch (error) {
         if (error instanceof InvariantViolation) host.fail('INTERNAL', error.message)
-        else if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false })
+        else if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false }, work)
         ms = backOff(failures++, STORE_RETRY_MS, this.retryMsMax)
         if (hasCode(error, 'DATA_TOO_LARGE')) ms = TOO_LARGE_RETRY_MS
       }
@@ -92,13 +95,14 @@ export abstract class StoreTask {
     this.context.host.publish()
   }
 
-  #report(failure: HealthCause | undefined): void {
-    const before = this.#failure
+  #report(failure: HealthCause | undefined, work: string): void {
+    const [before, isSameWork] = [this.#failure, work === this.#work]
     this.#failure = failure
+    this.#work = work
     if (failure?.code === before?.code) return
     if (failure !== undefined) return this.warn(failure)
-    // A round may end without a call.
-    if (!this.context.store.isFailing) this.context.host.logger.info('the store works again')
+    // A round may end without the call that has failed, as when this peer has lost its role.
+    if (isSameWork && !this.context.store.isFailing) this.context.host.logger.info('the store works again')
     this.context.host.publish()
   }
 }

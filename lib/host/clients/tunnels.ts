@@ -97,6 +97,9 @@ export class Tunnels implements Endpoint {
       if (this.#isStopping) return refuse({ code: 'CLOSED', reason: 'it is stopping' })
       // Without its store, a member could not record the session.
       if (this.#host.store === undefined) return refuse({ code: 'CLOSED', reason: 'it is starting' })
+      // ZooKeeper's protocol could only close the connection, and the client may well be able to read the store.
+      const noLease = this.#host.core.status.readOnly ? undefined : this.#host.store.missingLease.cause
+      if (noLease) return refuse({ code: 'CLOSED', reason: `it does not serve (${noLease.code}): ${noLease.message}` })
       connection.send([encodeTunnelHello(id)])
       this.#served.set(connection, server.accept(connection))
     }

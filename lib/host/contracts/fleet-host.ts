@@ -8,6 +8,7 @@ import type { Lifecycle } from '../lifecycle.ts'
 import type { GracefulStop } from '../members/graceful-stop.ts'
 import type { MemberHost } from '../members/member-changes.ts'
 import type { MemberOptions } from '../members/member-options.ts'
+import type { ElectionWatch } from '../monitors/election-watch.ts'
 import type { RecentEvents } from '../monitors/recent-events.ts'
 import { NO_SIGNS_OF_LOSS } from '../status/quorum-causes.ts'
 import type { SteppedCore } from '../stepped-core.ts'
@@ -30,7 +31,10 @@ export interface FleetHost extends MemberHost {
   readonly core: Omit<SteppedCore, 'step'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'ended' | 'refusal'>
   readonly gracefulStop: Pick<GracefulStop, 'span'>
-  readonly monitors: { readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'> }
+  readonly monitors: {
+    readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'>
+    readonly elections: Pick<ElectionWatch, 'discount'>
+  }
   readonly znodeHistory: Pick<ZnodeHistoryService, 'image'> | undefined
   readonly memberOptions: Pick<MemberOptions, 'safe'>
   readonly hasStopped: boolean

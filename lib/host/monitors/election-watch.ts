@@ -36,6 +36,11 @@ export class ElectionWatch {
     this.#epoch = epoch
   }
 
+  /** The present election has another cause, which is reported. */
+  discount(): void {
+    this.#counts = false
+  }
+
   get causes(): HealthCause[] {
     const { length } = this.#recent()
     if (length < ELECTIONS_MIN) return []

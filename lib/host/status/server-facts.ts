@@ -69,6 +69,7 @@ export function serverLists(peer: StatusSource) {
     service: () => peer.options.service,
     /** Only the codes, because `srvr` needs no login, and a message may quote the store. */
     storeProblems: () => [...new Set(peer.store?.causes.map(({ code }) => code))],
+    missingLease: () => peer.store?.missingLease.cause?.code,
     crashes: () => peer.monitors.crashes.crashes,
     descriptors: openDescriptors,
     environment: () => [['zookeeper.version', VERSION] as const, ...processEnvironment()],

@@ -84,7 +84,7 @@ class PeerSource implements Source {
 
   async #requireServing(): Promise<void> {
     const { ok, reasons } = await readRenewed(this.#peer, () => this.#peer.health())
-    if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons[0]}`)
+    if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons.join('; ')}`)
   }
 
   async queryMembers(): Promise<readonly MemberAnswer[]> {

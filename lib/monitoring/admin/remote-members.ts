@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../client/client.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
-import { blockingCause } from '../../model/health-causes.ts'
+import { blockingCause, leaseCodes } from '../../model/health-causes.ts'
 import { clientAddressOf, readConfigText } from '../../model/members/server-lines.ts'
 import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.ts'
 import { INSPECT_PATHS } from '../../model/messages/peer-paths.ts'
@@ -69,6 +69,10 @@ export class RemoteMembers implements Source {
       openConnection(servers, { ...limits, ...options, ...own }, { lastList: this.#stored?.list })
     this.clientOf = author => open({ author, durable: false })
     this.#session = new LazySession(signal => open({ onExpiry: 'renew', signal }))
+  }
+
+  get storeProblem(): Problem | undefined {
+    return this.#stored?.problem
   }
 
   client(): Promise<Client> {
@@ -216,7 +220,9 @@ function notInspectable(): ZooKeeperError {
   return new ZooKeeperError('UNIMPLEMENTED', 'this list needs a member that serves and runs this release of vivarium')
 }
 
-function problemOf({ server, role, problem = '' }: MemberStatus): Problem | undefined {
+function problemOf({ server, role, problem = '', storeProblems }: MemberStatus): Problem | undefined {
+  const ofLease = leaseCodes.find(code => role === 'looking' && storeProblems?.includes(code))
+  if (ofLease !== undefined) return blockingCause(ofLease, `not serving: ${problem}`)
   const port = server.includes('://') ? 'peer port' : 'client port'
   if (role === 'unreachable') return blockingCause('member-down', `its ${port} does not answer: ${problem}`)
   if (role === 'looking' || role === 'read-only') return blockingCause('no-quorum', 'not serving: it has no leader')

@@ -60,6 +60,8 @@ export function needsAllMembers(topic: ListTopic): boolean {
 }
 
 export interface Source {
+  /** Why the page itself cannot read the store in which it finds the members. */
+  readonly storeProblem?: Problem | undefined
   /** The session for the tree. */
   client(): Promise<Client>
   /**

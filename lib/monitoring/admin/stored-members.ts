@@ -2,14 +2,15 @@
  * The members in the record of a store, for an admin page that has no client port to ask.
  * The last list stays in use while the store is slow or down.
  */
-import { reasonIn } from '../../model/errors.ts'
-import { blockingCause } from '../../model/health-causes.ts'
+import { hasCode, reasonIn } from '../../model/errors.ts'
+import { blockingCause, warningCause } from '../../model/health-causes.ts'
 import type { DynamicConfig } from '../../model/members/member-list.ts'
 import { awaitAtMost } from '../../platform/waits.ts'
 import type { ConnectOptions } from '../../zookeeper/client/connect-options.ts'
 import type { Server } from '../../zookeeper/client/connect-string.ts'
 import type { Fleet } from '../../zookeeper/client/fleet/open-fleet.ts'
 import type { QueryOptions } from '../../zookeeper/client/member-status.ts'
+import type { Problem } from './page/answers.ts'
 import type { MemberAnswer } from './source.ts'
 
 /** Requests to a store cost money. Until the next one, a new member reports through the others. */
@@ -23,6 +24,8 @@ type Ask = (members: readonly Server[], options: QueryOptions) => Promise<Member
 export class StoredMembers {
   /** The last that was read. With it, a session opens while the store is down. */
   list: DynamicConfig | undefined
+  /** Why the last call to the store has failed. */
+  problem: Problem | undefined
   readonly #url: string
   readonly #options: ConnectOptions
   #opening: Promise<Fleet> | undefined
@@ -53,7 +56,7 @@ export class StoredMembers {
     const fleet = this.#members.length === 0 ? undefined : await this.#opening
     const answers = fleet ? identified(await ask(this.#members, { ...options, dependencies: fleet.dependencies })) : []
     if (this.#failure === undefined || answers.some(({ status }) => status?.role !== 'unreachable')) return answers
-    const problem = blockingCause('cut-off', this.#failure, NEXT_STEP)
+    const problem = blockingCause(this.problem ? 'store-unavailable' : 'cut-off', this.#failure, NEXT_STEP)
     const status = { server: (await fleetCode()).shownUrl(this.#url), role: 'unreachable' }
     return [...answers, { id: undefined, report: undefined, status, problem, roles: [] }]
   }
@@ -73,9 +76,10 @@ export class StoredMembers {
       const fleet = await this.#opening
       this.#members = await fleet.members()
       this.list = fleet.list()
-      this.#failure = undefined
+      this.#failure = this.problem = undefined
     } catch (error) {
       this.#failure = reasonIn(error)
+      this.problem = hasCode(error, 'STORE_FAILED') ? warningCause('store-unavailable', this.#failure) : undefined
     }
     this.#reading = undefined
   }

@@ -107,7 +107,7 @@ function ask(
   let answer = ''
   const statusWith = (problem: string): MemberStatus => ({
     server: formatServer(endpoint),
-    ...(answer ? statusIn(answer) : { role: 'unreachable', problem }),
+    ...(answer ? statusIn(answer) : statusOfFailure(problem)),
   })
   const atLimit = (limit: string) => statusWith(limit === 'signal' ? 'interrupted' : `no answer within ${timeoutMs} ms`)
   return waitFor(dependencies.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
@@ -124,8 +124,20 @@ function ask(
   })
 }
 
+/** A member whose fleet has no lease gives the reason at its peer port (host/clients/tunnels.ts). */
+function statusOfFailure(problem: string): Omit<MemberStatus, 'server'> {
+  const [, code, why] = /^it does not serve \((store-[a-z]+)\): (\P{Cc}+)/u.exec(problem) ?? []
+  return code === undefined
+    ? { role: 'unreachable', problem }
+    : { role: 'looking', problem: why!, storeProblems: [code] }
+}
+
 function statusIn(answer: string): Omit<MemberStatus, 'server'> {
-  if (answer.includes('not currently serving')) return { role: 'looking', problem: 'it has no leader' }
+  const storeProblems = answer.match(/(?<=^Store problem: )[a-z-]+$/gm)
+  if (answer.includes('not currently serving')) {
+    if (storeProblems === null) return { role: 'looking', problem: 'it has no leader' }
+    return { role: 'looking', problem: "no leader can renew the fleet's lease in the store", storeProblems }
+  }
   const field = (pattern: RegExp): string | undefined => pattern.exec(answer)?.[1]
   const [role, zxid] = [field(/^Mode: (\S+)/m), field(/^Zxid: (0x[\da-f]+)/m)]
   if (role === undefined || zxid === undefined)
@@ -134,7 +146,6 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
   const [, verdict, whyNotSafeToStop] = /^Safe to stop: (yes|no)(?:, (\P{Cc}+))?/mu.exec(answer) ?? []
   const stay = field(/^Stay: (\w+)/m)
   const service = field(/^Service: (\P{Cc}+)/mu)
-  const storeProblems = answer.match(/(?<=^Store problem: )[a-z-]+$/gm)
   const crashes = Array.from(
     answer.matchAll(/^Crashed: (\d{1,3}) (\d{1,15}) ([^\s\p{Cc}]+)(?: (\P{Cc}+))?$/gmu),
     ([, id, at, address, service]) => ({ id: Number(id), at: Number(at), address: address!, service }),

@@ -54,7 +54,10 @@ export function answerWord(
   view.traffic.received += 1
   if (!isAllowed) return Promise.resolve(`${word} is not executed because it is not in the whitelist.\n`)
   const report = view.report()
-  if (report.mode === undefined && !always.has(word)) return Promise.resolve(`${NOT_SERVING}\n`)
+  if (report.mode === undefined && !always.has(word)) {
+    const code = word === 'srvr' ? view.lists.missingLease() : undefined
+    return Promise.resolve(lines([NOT_SERVING, ...(code ? [`Store problem: ${code}`] : [])]))
+  }
   if (isTooLong(word, view.lists)) return Promise.resolve(`${TOO_LONG}\n`)
   return new Promise(resolve => resolve(answer(view, report, bytes.subarray(WORD_BYTES))))
 }

@@ -1,5 +1,6 @@
 /**
- * npm run suite -- adapters [s3] [limits] [postgres] [postgres-fleets] [postgres-admin] [etcd] [kubernetes]
+ * npm run suite -- adapters [s3] [limits] [postgres] [postgres-fleets] [postgres-admin] [postgres-lease]
+ *   [etcd] [kubernetes]
  *
  * Tests the adapters against real servers on loopback, and a stand-in with a rate limit. Exits with 1 after a failure.
  */
@@ -15,6 +16,7 @@ const reasonsToSkip = {
   postgres: () => undefined,
   'postgres-fleets': () => undefined,
   'postgres-admin': () => undefined,
+  'postgres-lease': () => undefined,
   etcd: kubernetesMissing,
   kubernetes: () => kubernetesMissing() ?? namespacesMissing(),
 }

@@ -73,6 +73,8 @@ export interface EnsembleView {
   readonly name: string | undefined
   readonly readOnly: boolean
   readonly verdict: 'healthy' | 'degraded' | 'down'
+  /** The store's failure, if it stops the fleet, or if the page itself cannot read the store. */
+  readonly store: Problem | undefined
   readonly leader: string | undefined
   readonly epoch: number | undefined
   readonly znodes: number | undefined

@@ -68,6 +68,7 @@ export class Frame {
 
   showEnsemble(ensemble: EnsembleView): void {
     this.#ensemble = ensemble
+    this.showFailure('store', ensemble.store)
     this.#drawState()
   }
 

@@ -74,7 +74,7 @@ interface Series {
 }
 
 export function activityCharts({ measured, stepMs, steps }: ActivityView): Content {
-  const missing = [h('h2', {}, 'Writes and latency'), soft('These members do not record them.')]
+  const missing = [h('h2', {}, 'Writes and latency'), soft('No member reports them.')]
   if (!measured) return h('div', { class: 'card stack empty' }, missing)
   const column = (name: keyof ActivityStep) => steps.map(step => step[name])
   const [writes, mean] = [column('writesPerSecond'), column('meanMs')]

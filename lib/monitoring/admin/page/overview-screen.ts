@@ -77,14 +77,22 @@ function verdictCard(tone: Tone, question: string, answer: string, detail: strin
 }
 
 /** @param workProblems undefined while queues and schedules are not read. */
-function stateCard({ verdict, leader, members, crashes }: EnsembleView, workProblems: number | undefined): Content {
-  if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
+function stateCard(
+  { verdict, store, leader, members, crashes }: EnsembleView,
+  workProblems: number | undefined,
+): Content {
+  if (verdict === 'down') {
+    const why = store?.blocking ? ' The store is the cause.' : ''
+    return verdictCard('bad', 'Now', 'Not serving', `No member that answers can take a write.${why}`)
+  }
   const leads = leader === undefined ? '' : `${leader} leads. `
   const unhealthy = members.filter(({ problems }) => problems.length > 0)
   if (unhealthy.length > 0) {
     const have = unhealthy.length === 1 ? `${unhealthy[0]!.name} has` : `${unhealthy.length} members have`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
   }
+  if (store !== undefined)
+    return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}This page cannot read the store.`)
   const crash = crashes.find(({ isRecent }) => isRecent)
   if (crash !== undefined)
     return verdictCard(

@@ -80,7 +80,8 @@ export class Views {
     const filter = filterIn(query)
     switch (name) {
       case 'ensemble':
-        return async () => ensembleView(await this.#memberAnswers(), this.#readOnly, this.#clock.wall())
+        return async () =>
+          ensembleView(await this.#memberAnswers(), this.#readOnly, this.#clock.wall(), this.#source.storeProblem)
       case 'activity':
         return async () => activityView(await this.#memberAnswers())
       case 'elections':

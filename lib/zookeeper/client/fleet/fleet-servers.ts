@@ -66,7 +66,8 @@ export class FleetServers implements Servers {
   get failures(): string {
     const causes = [this.#deps.whyStale?.(), this.#storeError].filter(cause => cause !== undefined)
     const ofStore = new Set(causes.map(cause => reasonIn(cause)))
-    return [...ofStore, ...[...this.#failures].map(([address, why]) => `${address}: ${why}`)].join('; ')
+    const byReason = Map.groupBy(this.#failures.keys(), address => this.#failures.get(address))
+    return [...ofStore, ...[...byReason].map(([why, addresses]) => `${addresses.join(', ')}: ${why}`)].join('; ')
   }
 
   /** Calls back when the store has a fleet with another history. Its zxids may be below those that the client saw. */

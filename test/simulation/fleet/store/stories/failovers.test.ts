@@ -24,6 +24,8 @@ const storesAgain: Story = {
     await fleet.pass(1000)
     promote()
     await fleet.pass(BACKUP_MS)
+    const damage = fleet.warnings.find(message => /(?:writes|uploads) it again/.test(message))
+    fleet.check('A20', damage !== undefined && `a failover is called damage: ${damage}`)
     for (const each of fleet.wanted) each.kill()
     fleet.application.isIdle = false
     await fleet.takeWrites('A20', fleet.add(1))
