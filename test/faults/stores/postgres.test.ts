@@ -134,7 +134,7 @@ describe('the statements of a store in PostgreSQL', function () {
     expect(await failure(get(store))).to.match(/Unknown authentication/)
   })
 
-  describe('for a journal', () => {
+  describe('for a journal (A20)', () => {
     const origin = (counter: number) => ({ zxid: zxid(1, counter), bootstrapId: FIRST })
     const backupsIn = (store: Store, clock = systemClock()) =>
       new StoredBackups(
