@@ -179,6 +179,7 @@ describe('W23: a change of settings from code', () => {
     const names = Array.from({ length: 12 }, (_, index) => `user${index}`)
     await Promise.all(names.map((name, index) => all[index % 3]!.change({ limits: { [name]: index } })))
     expect(config.value.limits).to.have.all.keys(names)
+    beforeWrite(write => new Promise<void>(resolve => ensemble.clock.schedule(1000, resolve)).then(write))
     await Promise.all([1, 2, 3].map(retries => config.change({ retries })))
     expect(config.value.retries).to.equal(3)
   })
