@@ -44,6 +44,11 @@ export class BackupSize {
     return this.#share >= FULL
   }
 
+  /** Of a base of the present tree. */
+  get bytes(): number {
+    return this.#share * this.#maxBytes()
+  }
+
   /** A base would tell whether the tree is full. */
   get needsBase(): boolean {
     const base = this.#base

@@ -25,6 +25,8 @@ const INLINE_BYTES = 4096
 const RESENT_BYTES = 32 * 1024
 /** Answers wait for a merge. It takes at most this share of the base, within these bounds. */
 const MERGED = { share: 1 / 16, min: 64 * 1024, max: 1024 * 1024 }
+/** The data in a backup that its own changes have replaced: a share of the next base, and a lower bound. */
+const REPLACED = { share: 1 / 4, min: 64 * 1024 }
 /** Each upload makes the index larger, and a restore slower. */
 const UPLOADS_MAX = 32
 
@@ -51,6 +53,16 @@ export function isBaseDue(uploads: UploadFacts['uploads'], baseAgeMs: number, ma
   if (total > (baseBytes + totalBytesMax(baseBytes, maxBytes)) / 2) return true
   // With a base each day, deleted data leave the store, and the former backup stays recent.
   return total >= growthMax * baseBytes || uploads.length >= UPLOADS_MAX || baseAgeMs > DAY_MS
+}
+
+/**
+ * For a store that does not tell its free space, where only the former backup holds room for the next base. While that
+ * is too small, changes that only replace data wait for the base. So room for two and a half backups is enough.
+ * @param total of the latest backup with these changes
+ */
+export function mustAwaitBase(total: number, nextBaseBytes: number, formerBytes: number): boolean {
+  const replaced = total - nextBaseBytes
+  return formerBytes < 1.125 * nextBaseBytes && replaced > Math.max(REPLACED.min, REPLACED.share * nextBaseBytes)
 }
 
 /** Changes can follow a base at the limit too, so that deletes are stored. */

@@ -7,7 +7,7 @@ import { beginIdle } from '../services/service-story.ts'
 import type { StoredFleet } from '../stored-fleet.ts'
 import { storeFaults } from '../virtual-store.ts'
 import type { ProgressStory } from './progress-story.ts'
-import { limited, objects, quota, spaceAlarm } from './store-faults.ts'
+import { limitBytes, limited, objects, quota, spaceAlarm } from './store-faults.ts'
 
 const ROW = 'A42'
 const ROOM = 'lib/store/room/room.ts'
@@ -113,6 +113,28 @@ export const fullStoreStories: readonly ProgressStory[] = [
       await goesOn(fleet)
     },
   })),
+  {
+    name: `${ROW}: rewrites go on in a remote store with room for two and a half backups`,
+    mutants: [{ file: UPLOADER, from: 'return mustAwaitBase(', to: 'return false && mustAwaitBase(' }],
+    async play(fleet) {
+      const [count, bytes] = [10, 30_000]
+      fleet.store.maxBytes = 256 * 1024
+      limitBytes(fleet.store, 2.5 * count * bytes)
+      await beginIdle(fleet, 1)
+      const zk = await fleet.leader.machine.client<Uint8Array>({})
+      for (let at = 0; at < 4 * count; at++) {
+        const written = zk.set(`/${at % count}`, fleet.random.bytes(bytes), { upsert: true, timeout: 15_000 })
+        fleet.check(
+          ROW,
+          await written.then(
+            () => false as const,
+            () => `write ${at} is not stored`,
+          ),
+        )
+        if (at % (2 * count) === count - 1) await fleet.pass(4000)
+      }
+    },
+  },
   {
     name: `${ROW}: uploaded changes move into the index if a larger base needs their room`,
     mutants: [{ file: UPLOADER, from: 'count < 2', to: 'true' }],
