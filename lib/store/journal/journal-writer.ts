@@ -2,7 +2,7 @@
 import type { KeyObject } from 'node:crypto'
 import { ZERO, type Zxid } from '../../model/zxid.ts'
 import type { BackupOrigin } from '../backup-index.ts'
-import { encodeFrame, FRAMES_AT, type Frame, frameBytes } from './frames.ts'
+import { encodeFrame, FRAMES_AT, type Frame, frameBytes, layoutOf } from './frames.ts'
 
 export interface FrameWrite {
   readonly bytes: Buffer
@@ -22,7 +22,6 @@ export interface FramePlace {
 
 export class JournalWriter {
   readonly id: number
-  /** Larger groups become uploads, which are compressed in slices. */
   readonly frameBytesMax: number
   /** Of the last frame that was begun. */
   last = ZERO
@@ -38,8 +37,9 @@ export class JournalWriter {
     this.id = id
     this.#place = place
     this.#key = key
-    this.#halfBytes = Math.floor((bytes - FRAMES_AT) / 2)
-    this.frameBytesMax = Math.floor(this.#halfBytes / 4)
+    const { halfBytes, frameBytesMax } = layoutOf(bytes)
+    this.#halfBytes = halfBytes
+    this.frameBytesMax = frameBytesMax
   }
 
   fits(frame: Frame): boolean {

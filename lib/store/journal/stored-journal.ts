@@ -23,7 +23,7 @@ import { withAppendix } from '../backup-parts.ts'
 import type { EncryptedStore } from '../encrypted-store.ts'
 import { ReplacedError } from '../part-reader.ts'
 import type { Row } from '../store.ts'
-import { type FoundFrames, type Frame, findFrames, withoutGap } from './frames.ts'
+import { type FoundFrames, type Frame, findFrames, hasZerosAtEnd, withoutGap } from './frames.ts'
 import { deleteFormerFrames, framesOf, JournalRows, zxidOfFrame } from './journal-rows.ts'
 import { type FramePlace, JournalWriter } from './journal-writer.ts'
 
@@ -101,7 +101,12 @@ export class StoredJournal {
   async #openFile(id: number, signal: AbortSignal): Promise<FramePlace> {
     const file = await this.#store.openInPlace(partName(id, 0), signal)
     return {
-      write: ({ bytes, at }, backup, signal) => file.write(bytes, at).then(() => this.isNamed(id, backup, signal)),
+      write: async ({ bytes, at }, backup, signal) => {
+        await file.write(bytes, at)
+        // A copy of the directory has the same index, and another file.
+        const [isNamed, isFound] = await Promise.all([this.isNamed(id, backup, signal), file.exists()])
+        return isNamed && isFound
+      },
       review: () => file.exists(),
       close: () => file.close(),
     }
@@ -159,8 +164,11 @@ export function framesInRows(rows: readonly Row[], key: KeyObject | undefined, f
 
 function tailInFile({ bytes }: Journal, part: Awaited<ReturnType<EncryptedStore['readInPlace']>>, from: Zxid) {
   if (part?.key === undefined) return { frames: [], zxid: from, isDamaged: true }
-  const tail = tailOf(findFrames(part.bytes, part.key, from), from)
-  return part.bytes.length < bytes ? { ...tail, isDamaged: true } : tail
+  const found = findFrames(part.bytes, part.key, from)
+  const tail = tailOf(found, from)
+  return part.bytes.length < bytes || hasZerosAtEnd(part.bytes, bytes, found.newest, from)
+    ? { ...tail, isDamaged: true }
+    : tail
 }
 
 function tailOf(found: FoundFrames, from: Zxid): JournalTail {

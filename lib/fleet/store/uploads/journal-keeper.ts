@@ -1,7 +1,7 @@
 /**
  * The leader's journal (store/journal/). It confirms a group by one write, and the regular uploads free it.
  * Whenever it cannot take a group, an upload does. It serves one epoch, as its uploader does.
- * - A frame counts only if, at or after its write, the index names this journal and a backup of this ensemble.
+ * - A frame counts only if a reader would find it, and the index then names it and a backup of this ensemble.
  * - It leaves the room of a small or nearly full store to the backups.
  * - Release 0.13 refuses an index that names a journal in rows. So there is none beside such a member.
  */

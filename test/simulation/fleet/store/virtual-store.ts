@@ -109,6 +109,8 @@ export class VirtualStore {
   freeBytes = Number.POSITIVE_INFINITY
   framesInFlight = 0
   tornFrames = 0
+  /** Raise it to let a copy take the place of the directory. No reader then finds a file that was open before. */
+  copies = 0
   readonly objects = new Map<string, StoredObject>()
   /** The first that changes a call decides. */
   readonly faults = new Set<StoreFault>()
@@ -192,13 +194,13 @@ export class VirtualStore {
   /** A write whose process has ended before its effect is torn. */
   #inPlace(machine: VirtualPeer): InPlaceWrites {
     const read = <T>(name: string, effect: () => T) => this.#call({ machine, kind: 'read', name }, effect)
-    const write = (name: string, data: Uint8Array, at: number) => {
+    const write = (name: string, data: Uint8Array, at: number, copy: number) => {
       const { process } = machine
       this.framesInFlight += 1
       return this.#call({ machine, kind: 'write', name }, () => {
         this.framesInFlight -= 1
         const object = this.objects.get(name)
-        if (object === undefined) return
+        if (object === undefined || copy !== this.copies) return
         const bytes = new Uint8Array(object.data)
         for (let from = 0; from < data.length; from += TORN_BYTES)
           if (process!.alive || this.#random.withProbability(0.7))
@@ -208,10 +210,10 @@ export class VirtualStore {
       })
     }
     return {
-      open: name =>
+      open: (name, copy = this.copies) =>
         read(name, () => ({
-          write: (data, at) => write(name, data, at),
-          exists: () => read(name, () => this.objects.has(name)),
+          write: (data, at) => write(name, data, at, copy),
+          exists: () => read(name, () => this.objects.has(name) && copy === this.copies),
           close: async () => {},
         })),
       hasVersion: (name, version) => read(name, () => this.objects.get(name)?.version === version),

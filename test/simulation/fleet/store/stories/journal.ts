@@ -82,13 +82,16 @@ export const journal: Story[] = [
       const backups = backupsNow(fleet)
       await backups.uploaded(NEVER_ABORTS)
       let isLost = false
+      // Each frame looks too, and the stop does not wait for that.
+      stopWriting()
+      fleet.application.isIdle = true
+      await fleet.pass(500)
       fleet.failStore(({ kind, name }) => {
         if (kind !== 'read' || name !== partName(backups.journal.id!, 0)) return undefined
         isLost = true
         return { effectMs: NEVER, answerMs: NEVER }
       })
       await fleet.until('A20', () => !isLost && 'it has not looked', 2 * BACKUP_MS)
-      stopWriting()
       fleet.heal()
       const { process } = only.running!
       const stopped = only.stop()
