@@ -82,6 +82,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const { incarnation, acceptor, memberConfig } = await new MemberConfigSearch(opening).run()
     const { id, list } = memberConfig
     const storage = location.storage(id, incarnation)
+    store?.prepareHistory(storage)
     const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open({ ...options, foundLists })
     peer.host.loggerFailure ??= loggerFailure

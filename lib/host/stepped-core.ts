@@ -10,6 +10,7 @@ export interface SteppedCore extends Pick<PeerCore, Getters | 'liveness' | 'held
   /** For the admin page. A core of the simulation has none. */
   readonly attached?: PeerCore['attached']
   /** For the store. */
+  readonly keepHistory?: PeerCore['keepHistory']
   readonly suspects?: PeerCore['suspects']
   readonly tieBreakClaim?: PeerCore['tieBreakClaim']
 }

@@ -5,6 +5,7 @@
  * - An installed snapshot replaces it by the history that came with the snapshot, or by an empty one.
  */
 
+import { hasShape, isText, listOf } from '../model/members/member-list.ts'
 import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.ts'
 import { coverageAfter, type KeptSubtree } from '../model/tree/history-coverage.ts'
 import type {
@@ -38,6 +39,13 @@ export function historyLimits({ paths = ['/'], ...numbers }: HistoryKept): Histo
   return { ...chosen(historyNumbers, numbers), paths }
 }
 
+/** The history that the members of a fleet keep between them. */
+export type FleetHistory = Pick<HistoryLimits, 'paths' | 'ageMs'>
+
+export function isFleetHistory(value: unknown): value is FleetHistory {
+  return hasShape(value, { paths: listOf(isText), ageMs: Number.isSafeInteger }, {})
+}
+
 export type { ReplacedQuery }
 
 /** The past states of znodes that a storage keeps. */
@@ -60,6 +68,11 @@ export interface ZnodeHistory {
    * @default snapshots and backups of this peer have no history
    */
   pieces?(after: Zxid): AsyncIterable<HistoryPiece>
+  /**
+   * @internal Only of a member without `historyKept`, which keeps a history for the store and for new members.
+   * Adds these paths from the zxid on, and returns all of them.
+   */
+  readonly keepForOthers?: ((kept: FleetHistory, applied: Zxid) => readonly string[]) | undefined
 }
 
 /** What a storage keeps of the history that came with a snapshot. */

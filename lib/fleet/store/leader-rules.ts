@@ -41,7 +41,7 @@ export interface Promotion {
   readonly list: DynamicConfig
 }
 
-export interface LeaderFacts extends SessionFacts, Pick<FleetRecord, 'keepsCopies' | 'replaceAfterMs'> {
+export interface LeaderFacts extends SessionFacts, Pick<FleetRecord, 'keepsCopies' | 'historyKept' | 'replaceAfterMs'> {
   readonly epoch: number
   /** The last list in its log. */
   readonly list: DynamicConfig
@@ -93,6 +93,7 @@ export function leaderContent(base: FleetRecord | undefined, facts: LeaderFacts)
     processes: processesAfter(base, entries, facts.ended),
     sessionMs: Math.max(facts.sessionMs, isOwn ? base.sessionMs : 0),
     keepsCopies: facts.keepsCopies,
+    historyKept: facts.historyKept,
     replaceAfterMs: facts.replaceAfterMs,
     hasBackup: facts.hasBackup || base?.hasBackup,
     hasClientPort:

@@ -35,7 +35,7 @@ export interface FleetHost extends MemberHost {
     readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'>
     readonly elections: Pick<ElectionWatch, 'discount'>
   }
-  readonly znodeHistory: Pick<ZnodeHistoryService, 'image'> | undefined
+  readonly znodeHistory: Pick<ZnodeHistoryService, 'image' | 'isForOthers'> | undefined
   readonly memberOptions: Pick<MemberOptions, 'safe'>
   readonly hasStopped: boolean
   embeddedSessions(): ReadonlySet<SessionId>

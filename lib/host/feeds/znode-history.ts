@@ -17,7 +17,7 @@ import { coveredSince, WHOLE_TREE } from '../../model/tree/history-coverage.ts'
 import type { HistoryImage, HistoryPiece, ReplacedState, ReplacedZnode } from '../../model/tree/history-piece.ts'
 import { bytesOfData } from '../../model/tree/znode-data.ts'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
-import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.ts'
+import type { FleetHistory, ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.ts'
 import { RecentStates } from './recent-states.ts'
 
 interface ZnodeHistoryServiceDependencies {
@@ -74,6 +74,20 @@ export class ZnodeHistoryService {
     this.#generation += 1
   }
 
+  /** This peer has no `historyKept`, so it answers no query. */
+  get isForOthers(): boolean {
+    return this.#dependencies.store().keepForOthers !== undefined
+  }
+
+  get hasPaths(): boolean {
+    return this.#dependencies.store().coverage?.length !== 0
+  }
+
+  /** Returns all paths that the core has to report. Undefined if this peer has a history of its own. */
+  keepForOthers(kept: FleetHistory): readonly string[] | undefined {
+    return this.#dependencies.store().keepForOthers?.(kept, this.#dependencies.replica().zxid)
+  }
+
   /** Where the history begins. */
   get since(): Zxid {
     return this.#dependencies.store().since
@@ -85,7 +99,7 @@ export class ZnodeHistoryService {
    */
   async image(until: Zxid, bytesMax: number, after = ZERO): Promise<HistoryImage | undefined> {
     const store = this.#dependencies.store()
-    if (store.pieces === undefined) return undefined
+    if (store.pieces === undefined || !this.hasPaths) return undefined
     const found: HistoryPiece[] = []
     let since = after
     let bytesLeft = Math.min(bytesMax, store.limits?.bytes ?? bytesMax)

@@ -6,8 +6,9 @@
  */
 import type { MemberLimits } from '../../core/protocol-options.ts'
 import { CRC_START, crcText, crcValue } from '../../model/crc32.ts'
+import { parseAs } from '../../model/members/member-list.ts'
 import type { OptionValues } from '../../platform/transport/report-frame.ts'
-import { historyLimits } from '../../storage/znode-history.ts'
+import { type FleetHistory, historyLimits, isFleetHistory } from '../../storage/znode-history.ts'
 import type { ResolvedPeerOptions } from './peer-options.ts'
 
 /** Undefined if the option does not apply to this peer. It is then compared with no other. */
@@ -21,6 +22,7 @@ const merged = {
   // The record of the default folder has such clients one by one.
   clientPort: ({ clientPort, store }) => clientPort !== undefined && !store?.isDefaultFolder,
   storeBackupMs: ({ store }) => store?.backupMs,
+  historyKept: ({ historyKept }) => historyKept && JSON.stringify(historyLimits(historyKept)),
 } satisfies Record<string, Read>
 
 /** `health()` names a difference. Some of these have a safe value too. */
@@ -87,6 +89,8 @@ export interface SafeOptions {
   readonly storeBackupMs: number
   /** How many of the members with a store keep copies. */
   readonly storeCopies: 'all' | 'some' | 'none'
+  /** All their paths, for the longest time. Undefined if no member has a history of its own. */
+  readonly historyKept: FleetHistory | undefined
 }
 
 const TEXT_MAX = 200
@@ -103,6 +107,8 @@ export function safeOptionsOf(members: readonly OptionValues[]): SafeOptions {
   const numbers = (name: Name) => members.map(each => each[name]).filter(value => typeof value === 'number')
   const longest = (name: Name) => Math.max(0, ...numbers(name))
   const shortest = (name: Name) => Math.min(...numbers(name).filter(value => value > 0))
+  const histories = members.flatMap(({ historyKept }) => parseAs(isFleetHistory, `${historyKept ?? null}`) ?? [])
+  const paths = [...new Set(histories.flatMap(each => each.paths))].sort()
   return {
     core: {
       shortestTickMs: shortest('tickMs'),
@@ -115,6 +121,7 @@ export function safeOptionsOf(members: readonly OptionValues[]): SafeOptions {
     replaceAfterMs: longest('autopilot.replaceAfterMs'),
     storeBackupMs: shortest('storeBackupMs'),
     storeCopies: !has('storeCopies', true) ? 'none' : has('storeCopies', false) ? 'some' : 'all',
+    historyKept: histories.length === 0 ? undefined : { paths, ageMs: Math.max(...histories.map(each => each.ageMs)) },
   }
 }
 

@@ -7,7 +7,6 @@
 
 import { randomBytes } from 'node:crypto'
 import type { SharedChanges } from '../../core/tree/shared-znodes.ts'
-import { piecesFor, statesIn } from '../../model/codec/history-piece.ts'
 import { decodeRecord } from '../../model/codec/record.ts'
 import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.ts'
 import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.ts'
@@ -18,8 +17,6 @@ import { invariant } from '../../model/invariant.ts'
 import type { Epochs } from '../../model/messages/log-summary.ts'
 import type { Proposal } from '../../model/messages/txn.ts'
 import { EMPTY_DIGEST } from '../../model/tree/digest.ts'
-import { coverageAfter, type KeptSubtree } from '../../model/tree/history-coverage.ts'
-import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.ts'
 import type { ReplicaImage } from '../../model/tree/replica-image.ts'
 import type { SessionRecord } from '../../model/tree/session-record.ts'
 import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.ts'
@@ -45,15 +42,8 @@ import {
   type Storage,
   type StorageIdentity,
 } from '../storage.ts'
-import {
-  adopted,
-  type HistoryKept,
-  type HistoryLimits,
-  historyLimits,
-  outdated,
-  type ReplacedQuery,
-  type ZnodeHistory,
-} from '../znode-history.ts'
+import { type HistoryKept, historyLimits } from '../znode-history.ts'
+import { MemoryZnodeHistory } from './memory-history.ts'
 import { MemoryLog } from './memory-log.ts'
 import { LoadedZnodes, MemoryZnodes } from './memory-znodes.ts'
 
@@ -67,6 +57,8 @@ export interface MemoryStorageOptions extends LogRetention {
   readonly incarnation?: string
   /** Keeps the znode history. @default none */
   readonly historyKept?: HistoryKept | undefined
+  /** @internal Without `historyKept`, its history has `keepForOthers`. */
+  readonly keepsHistoryForOthers?: boolean | undefined
 }
 
 interface Tree extends SnapshotHeader {
@@ -91,10 +83,11 @@ export class MemoryStorage implements Storage {
   #bytesSinceCheckpoint = 0
   #installing = false
 
-  constructor({ ensemble, peer, incarnation, historyKept, ...retention }: MemoryStorageOptions) {
+  constructor({ ensemble, peer, incarnation, historyKept, keepsHistoryForOthers, ...retention }: MemoryStorageOptions) {
     this.#identity = { ensemble, peer, incarnation: incarnation ?? randomBytes(16).toString('hex') }
     this.#retention = resolveRetention(retention)
-    this.znodeHistory = historyKept && new MemoryZnodeHistory(historyLimits(historyKept))
+    if (historyKept || keepsHistoryForOthers)
+      this.znodeHistory = new MemoryZnodeHistory(historyKept && historyLimits(historyKept))
   }
 
   async open(): Promise<Recovered> {
@@ -261,45 +254,6 @@ export class MemoryStorage implements Storage {
 
   #requireOpen(): void {
     if (!this.#open) throw new ZooKeeperError('CLOSED', 'the store is closed')
-  }
-}
-
-export class MemoryZnodeHistory implements ZnodeHistory {
-  readonly limits: HistoryLimits
-  coverage: readonly KeptSubtree[]
-  #since: Zxid = ZERO
-  /** In the order of zxids. */
-  #pieces: HistoryPiece[] = []
-
-  constructor(limits: HistoryLimits) {
-    this.limits = limits
-    this.coverage = coverageAfter([], limits.paths, ZERO)
-  }
-
-  get since(): Zxid {
-    return this.#since
-  }
-
-  add(replaced: readonly HistoryPiece[], now: number): void {
-    this.#pieces = this.#pieces.concat(replaced)
-    const gone = this.#pieces.splice(0, outdated(this.#pieces, this.limits, now))
-    this.#since = gone.at(-1)?.last ?? this.#since
-  }
-
-  /** A snapshot has replaced the tree. */
-  restart(snapshot: SnapshotHeader, image: HistoryImage | undefined): void {
-    const { since, coverage, pieces } = adopted(image, this.limits, snapshot)
-    this.#since = since
-    this.coverage = coverage
-    this.#pieces = [...pieces]
-  }
-
-  async *pieces(after: Zxid): AsyncIterable<HistoryPiece> {
-    yield* this.#pieces.filter(({ last }) => isAfter(last, after)).reverse()
-  }
-
-  async *read(query: ReplacedQuery): AsyncIterable<readonly ReplacedZnode[]> {
-    for (const { states } of piecesFor(this.#pieces, query)) yield statesIn(states, query)
   }
 }
 

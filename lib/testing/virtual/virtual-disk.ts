@@ -12,16 +12,16 @@ import { storedVoterSets } from '../../model/messages/log-summary.ts'
 import { ZERO, type Zxid } from '../../model/zxid.ts'
 import { defined } from '../../platform/option-checks.ts'
 import type { LogRetention } from '../../storage/log-retention.ts'
-import { MemoryStorage } from '../../storage/memory/memory-storage.ts'
+import { MemoryStorage, type MemoryStorageOptions } from '../../storage/memory/memory-storage.ts'
 import type { DataLocation, NoteName, Recovered, Storage, StorageIdentity } from '../../storage/storage.ts'
-import type { HistoryKept } from '../../storage/znode-history.ts'
 import type { VirtualProcess } from './virtual-process.ts'
 import { type OperationOptions, VirtualStorage } from './virtual-storage.ts'
 
-export interface DiskOptions extends LogRetention, OperationOptions {
+type HistoryOptions = Pick<MemoryStorageOptions, 'historyKept' | 'keepsHistoryForOthers'>
+
+export interface DiskOptions extends LogRetention, OperationOptions, HistoryOptions {
   readonly ensemble: string
   readonly peer: PeerId
-  readonly historyKept?: HistoryKept | undefined
   /** The latency of an operation, drawn once for each. */
   readonly latencyMs: () => number
 }
@@ -137,7 +137,7 @@ export class VirtualDisk {
   }
 
   /** The disk for a process that has no id yet. A `volatile` one begins empty. */
-  location(process: VirtualProcess, volatile: boolean): DataLocation {
+  location(process: VirtualProcess, volatile: boolean, history?: HistoryOptions): DataLocation {
     if (volatile) this.wipe()
     const requireAlive = (): void => {
       if (!process.alive) throw new ZooKeeperError('CLOSED', 'the process has ended')
@@ -165,7 +165,7 @@ export class VirtualDisk {
         if (this.#identity === undefined) {
           this.#options = { ...this.#options, peer }
           this.#incarnation = incarnation
-          this.#store = newStore(this.#options, incarnation)
+          this.#store = newStore({ ...this.#options, ...defined(history ?? {}) }, incarnation)
         }
         return this.storage(process)
       },
@@ -187,5 +187,6 @@ function newIncarnation({ random }: DiskOptions): string {
 function newStore(options: DiskOptions, incarnation: string): MemoryStorage {
   const { ensemble, peer, logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = options
   const retention = { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }
-  return new MemoryStorage({ ensemble, peer, incarnation, ...defined(retention) })
+  const { keepsHistoryForOthers } = options
+  return new MemoryStorage({ ensemble, peer, incarnation, keepsHistoryForOthers, ...defined(retention) })
 }

@@ -150,7 +150,9 @@ export class VirtualPeer {
     this.waitsFor = undefined
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
-      const location = async () => this.disk.location(process, options.dataDir === ':memory:')
+      const inMemory = options.dataDir === ':memory:'
+      const history = { historyKept: resolved.historyKept, keepsHistoryForOthers: inMemory && Boolean(resolved.store) }
+      const location = async () => this.disk.location(process, inMemory, history)
       const waiting = (cause: HealthCause): void => {
         this.waitsFor = cause
         embedding?.waiting(cause)
@@ -303,6 +305,7 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     heldUntil: (session, now) => core.heldUntil(session, now),
     lookUp: (client, request, now) => core.lookUp(client, request, now),
     watched: () => core.watched(),
+    keepHistory: paths => core.keepHistory(paths),
     liveness: now => core.liveness(now),
     get marks() {
       return core.marks

@@ -1,4 +1,4 @@
-/** Optional fields of the record in a store: `end`, also as 0.4 and 0.5 write it, a voter's `address`, and `timeline`. */
+/** Optional fields of the record in a store: `end`, also of 0.4 and 0.5, `address`, `timeline` and `historyKept`. */
 import { expect } from 'chai'
 import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.ts'
 import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.ts'
@@ -55,5 +55,15 @@ describe('the record in a store that can go back in time', () => {
     const record = decodeRecord(Buffer.from(WITH_TIMELINE))!
     expect(record.timeline).to.equal('7452198650123456789-2')
     expect(Buffer.from(encodeRecord(record)).toString()).to.equal(WITH_TIMELINE)
+  })
+})
+
+const WITH_HISTORY = `${BEFORE_END}"historyKept":{"paths":["/config"],"ageMs":2592000000}}`
+
+describe('the record of a fleet that keeps a history', () => {
+  it('has its paths, and keeps its bytes', () => {
+    const record = decodeRecord(Buffer.from(WITH_HISTORY))!
+    expect(record.historyKept).to.eql({ paths: ['/config'], ageMs: 2_592_000_000 })
+    expect(Buffer.from(encodeRecord(record)).toString()).to.equal(WITH_HISTORY)
   })
 })

@@ -1,14 +1,18 @@
 /** Members with different options. The first instance leads, and has the value that is less safe. */
+import { OPTIONS_KEPT_MS } from '../../../lib/host/members/member-options.ts'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
 import { storeKeysOf } from '../../../lib/platform/auth/store-keys.ts'
 import { decodeIndex } from '../../../lib/store/backup-index.ts'
 import { decrypt } from '../../../lib/store/object-cipher.ts'
 import { type Instance, SECRET } from '../fleet/store/instance.ts'
-import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
-import { RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.ts'
+import { BACKUP_MS, type StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { RULE, type RuleRun, type RuleTest, type RuleTests, SET_UP } from './rule-test.ts'
+import type { SourceChange } from './source-mutant.ts'
 
 const SHARED = 'lib/host/options/shared-options.ts'
 const RECORDED = 'lib/fleet/store/processes/recorded-options.ts'
+const MEMBERS = 'lib/host/members/member-options.ts'
+const UPLOADER = 'lib/fleet/store/uploads/uploader.ts'
 const LONG_MS = 70_000
 
 async function add(fleet: StoredFleet, run: RuleRun, options: Partial<PeerOptions>): Promise<Instance> {
@@ -23,7 +27,120 @@ function backupIndex({ store }: StoredFleet): string {
   return object.kind === 'intact' ? JSON.stringify(decodeIndex(object.data)) : ''
 }
 
+const KEEPS = { historyKept: { paths: ['/config'] } }
+
+async function change(instance: Instance, ...values: string[]): Promise<void> {
+  for (const value of values) await instance.zk!.set('/config', value, { upsert: true })
+}
+
+/** The history that an instance with the option gets. */
+async function requireHistory(fleet: StoredFleet, run: RuleRun, expected: string): Promise<void> {
+  const changes = await (await add(fleet, run, KEEPS)).zk!.history('/config')
+  const found = changes
+    .map(({ after }) => after?.value)
+    .reverse()
+    .join('')
+  fleet.check(RULE, found !== expected && `the history is "${found}", and not "${expected}"`)
+}
+
+function killAll(fleet: StoredFleet): void {
+  for (const each of fleet.wanted) each.kill()
+}
+
+/** The leader has no history of its own, and has started before the member that has one. */
+function withOlderLeader(when: string, mutant: SourceChange): RuleTest {
+  return {
+    when,
+    instances: 1,
+    mutant: [mutant],
+    async play(fleet, run) {
+      const { leader } = fleet
+      await change(await add(fleet, run, KEEPS), 'a', 'b')
+      const answer = await leader.zk!.peer!.client().then(zk => zk.history('/config').catch(({ code }) => code))
+      fleet.check(RULE, answer !== 'UNIMPLEMENTED' && 'a member without the option answers')
+      await fleet.pass(1000)
+      killAll(fleet)
+      await change(await add(fleet, run, {}), 'c')
+      await requireHistory(fleet, run, 'abc')
+      await fleet.stop(fleet.wanted)
+      await requireHistory(fleet, run, 'abc')
+    },
+  }
+}
+
+/** No member has the option any more. */
+function turnedOff(when: string, runsMs: number, mutant: SourceChange): RuleTest {
+  return {
+    when,
+    instances: 0,
+    mutant: [mutant],
+    async play(fleet, run) {
+      await change(await add(fleet, run, KEEPS), 'a', 'b')
+      await fleet.stop(fleet.wanted)
+      const other = await add(fleet, run, {})
+      await fleet.pass(runsMs)
+      await change(other, 'c')
+      if (runsMs > 0) killAll(fleet)
+      else await other.stop()
+      await requireHistory(fleet, run, '')
+    },
+  }
+}
+
 export const optionRules = {
+  'A39: the store has the history while any member keeps one': [
+    withOlderLeader('a leader records it for others', {
+      file: MEMBERS,
+      from: 'if (this.safe.historyKept)',
+      to: 'if (false)',
+    }),
+    withOlderLeader('a restore keeps it', {
+      file: 'lib/fleet/store/restoration.ts',
+      from: 'this.#store.prepareHistory(storage)',
+      to: '',
+    }),
+    {
+      when: 'a new member keeps it before it has heard of the option',
+      instances: 0,
+      mutant: [{ file: 'lib/fleet/open-joining.ts', from: 'store?.prepareHistory(storage)', to: '' }],
+      async play(fleet, run) {
+        await change(await add(fleet, run, KEEPS), 'a', 'b')
+        killAll(fleet)
+        const restored = await add(fleet, run, {})
+        const last = await add(fleet, run, {})
+        await restored.stop()
+        await change(last, 'c')
+        await requireHistory(fleet, run, 'abc')
+      },
+    },
+    {
+      when: 'a leader with a disk and without the option leaves no history with a gap',
+      instances: 0,
+      setting: { hasDisks: true },
+      mutant: [{ file: UPLOADER, from: 'host.znodeHistory === undefined && after && isWanted', to: 'false' }],
+      async play(fleet, run) {
+        const keeper = await add(fleet, run, KEEPS)
+        // The base is large enough that changes follow it.
+        await keeper.zk!.create('/large', Buffer.from(fleet.random.bytes(30_000)).toString('hex'))
+        await change(keeper, 'a')
+        await fleet.pass(2 * BACKUP_MS)
+        const other = await add(fleet, run, {})
+        await keeper.zk!.leave()
+        await keeper.stop()
+        await change(other, 'b', 'c')
+        await fleet.pass(BACKUP_MS)
+        killAll(fleet)
+        await requireHistory(fleet, run, '')
+      },
+    },
+    turnedOff('and a minute longer', OPTIONS_KEPT_MS + 5000, {
+      file: UPLOADER,
+      from: '&& !isWanted)',
+      to: '&& false)',
+    }),
+    turnedOff('and not after the last stop', 0, { file: UPLOADER, from: '!host.hasStopped &&', to: '' }),
+  ],
+
   'A39: the safe value of an option holds whichever member leads': [
     {
       when: 'the longest session timeout, before that member opens',

@@ -6,7 +6,7 @@ import { OPTIONS_KEPT_MS } from '../../../host/members/member-options.ts'
 import type { FleetRecord } from '../record.ts'
 import type { StoreContext } from '../store-task.ts'
 
-export type RecordedOptions = Pick<FleetRecord, 'sessionMs' | 'keepsCopies' | 'replaceAfterMs'> & {
+export type RecordedOptions = Pick<FleetRecord, 'sessionMs' | 'keepsCopies' | 'historyKept' | 'replaceAfterMs'> & {
   readonly hasClientPort: boolean
 }
 
@@ -23,6 +23,7 @@ export function recordedOptions({ host }: StoreContext, base: FleetRecord | unde
     sessionMs,
     hasClientPort: safe.leasesOutlive,
     keepsCopies: safe.storeCopies === 'some' || inherited?.keepsCopies,
+    historyKept: safe.historyKept ?? inherited?.historyKept,
     replaceAfterMs: hasDisks ? Math.max(safe.replaceAfterMs, inherited?.replaceAfterMs ?? 0) : undefined,
   }
 }

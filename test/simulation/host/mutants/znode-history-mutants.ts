@@ -1,6 +1,6 @@
 /** Mutants of the znode history. */
 import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.ts'
-import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.ts'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-history.ts'
 import { replaceMethod } from '../../mutants/mutant.ts'
 import type { HostScenarioChange } from '../host-scenario.ts'
 import type { HostMutant } from './host-mutant.ts'

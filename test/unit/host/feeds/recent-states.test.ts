@@ -5,7 +5,7 @@ import { statesIn } from '../../../../lib/model/codec/history-piece.ts'
 import { StateColumns } from '../../../../lib/model/codec/state-columns.ts'
 import { sessionIdFromWords } from '../../../../lib/model/ids.ts'
 import { ZERO, zxid } from '../../../../lib/model/zxid.ts'
-import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.ts'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-history.ts'
 import { historyLimits } from '../../../../lib/storage/znode-history.ts'
 import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 
