@@ -81,17 +81,15 @@ export const journal: Story[] = [
       await fleet.pass(BACKUP_MS)
       const backups = backupsNow(fleet)
       await backups.uploaded(NEVER_ABORTS)
-      let isLost = false
-      // Each frame looks too, and the stop does not wait for that.
-      stopWriting()
-      fleet.application.isIdle = true
-      await fleet.pass(500)
+      let lost = 0
       fleet.failStore(({ kind, name }) => {
         if (kind !== 'read' || name !== partName(backups.journal.id!, 0)) return undefined
-        isLost = true
+        lost += 1
         return { effectMs: NEVER, answerMs: NEVER }
       })
-      await fleet.until('A20', () => !isLost && 'it has not looked', 2 * BACKUP_MS)
+      // One look is that of a frame, for which the stop does not wait.
+      await fleet.until('A20', () => lost < 2 && 'it has not looked', 2 * BACKUP_MS)
+      stopWriting()
       fleet.heal()
       const { process } = only.running!
       const stopped = only.stop()
