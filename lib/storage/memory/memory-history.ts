@@ -20,6 +20,7 @@ import {
 } from '../znode-history.ts'
 
 export class MemoryZnodeHistory implements ZnodeHistory {
+  /** @internal */
   readonly keepForOthers: ZnodeHistory['keepForOthers']
   limits: HistoryLimits
   coverage: readonly KeptSubtree[]

@@ -83,7 +83,8 @@ export class MemoryStorage implements Storage {
   #bytesSinceCheckpoint = 0
   #installing = false
 
-  constructor({ ensemble, peer, incarnation, historyKept, keepsHistoryForOthers, ...retention }: MemoryStorageOptions) {
+  constructor(options: MemoryStorageOptions) {
+    const { ensemble, peer, incarnation, historyKept, keepsHistoryForOthers, ...retention } = options
     this.#identity = { ensemble, peer, incarnation: incarnation ?? randomBytes(16).toString('hex') }
     this.#retention = resolveRetention(retention)
     if (historyKept || keepsHistoryForOthers)

@@ -17,7 +17,9 @@ import type { DataLocation, NoteName, Recovered, Storage, StorageIdentity } from
 import type { VirtualProcess } from './virtual-process.ts'
 import { type OperationOptions, VirtualStorage } from './virtual-storage.ts'
 
-type HistoryOptions = Pick<MemoryStorageOptions, 'historyKept' | 'keepsHistoryForOthers'>
+interface HistoryOptions extends Pick<MemoryStorageOptions, 'historyKept'> {
+  readonly keepsHistoryForOthers?: boolean | undefined
+}
 
 export interface DiskOptions extends LogRetention, OperationOptions, HistoryOptions {
   readonly ensemble: string
