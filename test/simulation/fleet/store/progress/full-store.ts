@@ -117,20 +117,14 @@ export const fullStoreStories: readonly ProgressStory[] = [
     name: `${ROW}: rewrites go on in a remote store with room for two and a half backups`,
     mutants: [{ file: UPLOADER, from: 'return mustAwaitBase(', to: 'return false && mustAwaitBase(' }],
     async play(fleet) {
-      const [count, bytes] = [10, 30_000]
+      const [count, bytes] = [30, 20_000]
       fleet.store.maxBytes = 256 * 1024
       limitBytes(fleet.store, 2.5 * count * bytes)
       await beginIdle(fleet, 1)
       const zk = await fleet.leader.machine.client<Uint8Array>({})
-      for (let at = 0; at < 4 * count; at++) {
+      for (let at = 0; at < 3 * count; at++) {
         const written = zk.set(`/${at % count}`, fleet.random.bytes(bytes), { upsert: true, timeout: 15_000 })
-        fleet.check(
-          ROW,
-          await written.then(
-            () => false as const,
-            () => `write ${at} is not stored`,
-          ),
-        )
+        await written.catch(() => fleet.check(ROW, `write ${at} is not stored`))
         if (at % (2 * count) === count - 1) await fleet.pass(4000)
       }
     },

@@ -1,7 +1,12 @@
 /** The leader's changes leave the room of the next base, so deletes lead out of a full store. */
+
 import { op } from '../../../../../lib/index.ts'
+import { sameZxid } from '../../../../../lib/model/zxid.ts'
+import { NEVER_ABORTS } from '../../../../../lib/platform/waits.ts'
+import { backupsNow } from '../checkers/backups-now.ts'
 import { deletesLeadOut, isStored, STALL } from '../checkers/way-out.ts'
 import type { StoredFleet } from '../stored-fleet.ts'
+import { BACKUP_MS } from '../stored-fleet.ts'
 import { beginSmall, restarts } from './full-store.ts'
 import type { ProgressStory } from './progress-story.ts'
 import { quota } from './store-faults.ts'
@@ -56,6 +61,12 @@ export const wayOutStories: readonly ProgressStory[] = [
     mutants: [{ file: 'lib/fleet/store/uploads/uploader.ts', from: 'store.backups.lacksRoomForBase ||', to: '' }],
     async play(fleet) {
       await beginImported(fleet, 1, 20)
+      // A base follows the first changes, before any write has to wait for it.
+      const baseOf = async () => (await backupsNow(fleet).uploaded(NEVER_ABORTS))!.uploads[0]!.zxid
+      const first = await baseOf()
+      await rewrites(fleet, 2)
+      await fleet.pass(BACKUP_MS)
+      fleet.check(ROW, sameZxid(first, await baseOf()) && 'no base has followed the changes')
       fleet.check(ROW, !(await rewrites(fleet, 48)) && 'a write waits')
       await restarts(fleet, ROW)
     },

@@ -70,8 +70,8 @@ export const uploads: Story[] = [
     name: 'A17: changes are uploaded in time during a slow upload of a base',
     async play(fleet) {
       fleet.store.maxBytes = 16_384
-      const zk = await beginWith(fleet, 190_000)
-      // Until the former backup has as many parts, a base is due sooner.
+      const zk = await beginWith(fleet, 300_000)
+      // Until the former backup is large enough, a base is due sooner, and changes wait for it.
       await zk.set('/large', fleet.random.bytes(193_000))
       await fleet.pass(BACKUP_MS)
       // These changes are almost as large as the base, so the next ones make a base the cheaper upload.
