@@ -5,7 +5,9 @@
 import { op } from '../../client/calls/transaction.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { NEVER_ABORTS } from '../../platform/waits.ts'
 import { aclFor } from '../../recipes/lease/protection.ts'
+import { notRemovedError } from '../../recipes/queue/items/item-removal.ts'
 import { Queue } from '../../recipes/queue/queue.ts'
 import { QueueLayout } from '../../recipes/queue/queue-layout.ts'
 import { Refusal } from './http-answers.ts'
@@ -28,6 +30,7 @@ export const queueChanges: Readonly<Record<string, (change: QueueChange) => Writ
   'discard-all': change => changeAll(change, 'discardAll'),
   'put-back': change => settleLetter(change, 'putBack'),
   discard: change => settleLetter(change, 'discard'),
+  remove: removeItem,
 }
 
 /** A `Queue` creates its folders, so a mistyped path would become a queue. Rejects with NO_NODE. */
@@ -46,8 +49,16 @@ async function changeAll({ zk, path, query }: QueueChange, how: 'purge' | 'putBa
   return queue[how](confirmed)
 }
 
+async function removeItem({ zk, path, query }: QueueChange): Promise<void> {
+  const item = { id: query.get('id') ?? '', revision: query.get('revision') ?? '' }
+  const queue = await existingQueue(zk, path)
+  await requireEphemerals(zk, new QueueLayout(path).entries)
+  if (!(await queue.remove(item, { running: query.has('running') })))
+    throw await notRemovedError(zk, path, item, NEVER_ABORTS)
+}
+
 /**
- * A change of all items creates ephemeral znodes, which a client in another process cannot while the store is down
+ * A change of items creates ephemeral znodes, which a client in another process cannot while the store is down
  * (A33). The queue would retry until its timeout, and end in doubt. This write always fails, and tells which holds.
  */
 async function requireEphemerals(zk: Client, existing: string): Promise<void> {

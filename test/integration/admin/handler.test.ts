@@ -21,9 +21,9 @@ import {
 const express = createRequire(import.meta.url)('express')
 const VIEWS = [
   ...['ensemble', 'activity', 'live', 'value', 'history', 'tree', 'branches', 'sessions', 'watches', 'elections'],
-  ...['services', 'locks', 'schedules', 'queues', 'letters', 'limits', 'other'],
+  ...['services', 'locks', 'schedules', 'queues', 'letters', 'items', 'limits', 'other'],
 ]
-const CHANGES = ['set', 'create', 'delete', 'restore', 'put-back', 'put-back-all', 'discard', 'trigger']
+const CHANGES = ['set', 'create', 'delete', 'restore', 'put-back', 'put-back-all', 'discard', 'remove', 'trigger']
 
 describe('adminHandler', function () {
   this.timeout(60_000)

@@ -12,7 +12,7 @@ import { loggerWith } from './loggers.ts'
 
 const secret = 'the secret of this test'
 /** A page outside a member cannot create the ephemeral znodes of these changes while the store is down. */
-const NEED_STORE = ['purge-1', 'put-back-all-1', 'discard-all-1']
+const NEED_STORE = ['purge-1', 'put-back-all-1', 'discard-all-1', 'remove-1']
 
 /** A control whose data are prepared. */
 interface Control {
@@ -42,6 +42,10 @@ function controlsOf(zk: Client<string>, site: Site): Record<string, (path: strin
     if (name === 'resume') await queue.pause()
     const { queue: shown, rows } = await site.view('letters', { path })
     const parameters = { path, id: rows[0]!.id, limit: '1', upTo: shown!.upTo[name === 'purge' ? 'items' : 'letters'] }
+    if (name === 'remove') {
+      const { id, revision } = (await site.view('items', { path, status: 'waiting' })).rows[0]!
+      Object.assign(parameters, { id, revision })
+    }
     const isMade = async () => {
       const { waiting, dead } = await queue.counts()
       return `${waiting} ${dead}${(await queue.isPaused()) ? ' paused' : ''}` === result
@@ -66,6 +70,7 @@ function controlsOf(zk: Client<string>, site: Site): Record<string, (path: strin
     'put-back-all': ofQueue('put-back-all', '2 0'),
     discard: ofQueue('discard', '1 0'),
     'discard-all': ofQueue('discard-all', '1 0'),
+    remove: ofQueue('remove', '0 1'),
   }
 }
 

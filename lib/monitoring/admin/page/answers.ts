@@ -286,6 +286,24 @@ export interface LettersView extends Paged<LetterView> {
   readonly queue: QueueView | undefined
 }
 
+export interface ItemView extends Pick<LetterView, 'id' | 'path' | 'taker'> {
+  /** Tells it from a later put of its key. */
+  readonly revision: string
+  /** The start of its value. */
+  readonly value: string
+  readonly lastError: string
+  readonly deliveries: number
+  readonly putAt: number
+  readonly dueAt: number | undefined
+  /** Undefined unless it is running. */
+  readonly takenAt: number | undefined
+}
+
+export interface ItemsView extends Pick<LettersView, 'queue'> {
+  readonly rows: readonly ItemView[]
+  readonly hasMore: boolean
+}
+
 export interface LimitView {
   readonly path: string
   readonly limit: number
@@ -319,6 +337,7 @@ export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | '
   readonly schedules: Rows<ScheduleView>
   readonly queues: Rows<QueueView>
   readonly letters: LettersView
+  readonly items: ItemsView
   readonly limits: Rows<LimitView>
   readonly branches: readonly BranchView[]
   readonly tree: TreeView

@@ -90,6 +90,7 @@ export interface Change {
     | 'pause'
     | 'resume'
     | 'purge'
+    | 'remove'
   readonly parameters: Parameters & { readonly path: string }
   readonly base64?: string
 }

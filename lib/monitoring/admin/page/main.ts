@@ -53,7 +53,7 @@ function navigate(): void {
   frame ??= new Frame(togglePause, () => signOut(false))
   const route = currentRoute()
   const name = screens.has(route.name) ? route.name : 'members'
-  const key = name === 'tree' ? name : `${name} ${route.query.get('path')}`
+  const key = name === 'tree' ? name : `${name} ${route.query.get('path')} ${route.query.get('status')}`
   if (name === 'tree') treeHref = location.hash
   const hrefFor = (each: string) => (each === 'tree' ? treeHref : hrefOf(each))
   frame.showTabs([...screens].map(([each, [title]]) => ({ title, href: hrefFor(each), isCurrent: each === name })))

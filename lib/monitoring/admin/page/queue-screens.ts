@@ -1,5 +1,5 @@
-/** The queues with their depth and their controls, and the dead letters of one queue. */
-import type { LettersView, LetterView, QueueView } from './answers.ts'
+/** The queues with their depth and their controls, and the items and dead letters of one queue. */
+import type { ItemsView, ItemView, LettersView, LetterView, QueueView } from './answers.ts'
 import type { Change } from './api.ts'
 import { showDialog } from './dialog.ts'
 import { action, button, type Content, h, onAction, replace, update } from './dom.ts'
@@ -23,8 +23,9 @@ import {
 import { type Write, Writer } from './writer.ts'
 
 export function queuesScreen(): Screen {
-  const path = currentRoute().query.get('path')
-  if (path !== null) return lettersScreen(path)
+  const { query } = currentRoute()
+  const [path, status] = [query.get('path'), query.get('status')]
+  if (path !== null) return status === null ? lettersScreen(path) : itemsScreen(path, status)
   let shown: readonly QueueView[] = []
   const example = "await new Queue(zk, '/queues/mails').put(mail)"
   const headings = ['Queue', '#Waiting', '#In progress', '#Delayed', '#Dead letters', 'Actions']
@@ -46,7 +47,12 @@ function queueRow(queue: QueueView): Content[] {
   const { path, waiting, inProgress, delayed, dead } = queue
   const letters = h('a', { href: hrefOf('queues', { path }) }, badge('bad', counted(dead, 'dead letter')))
   const name = [pathLink(path), pauseOf(queue)]
-  return [name, count(waiting), count(inProgress), count(delayed), dead > 0 ? letters : '0', controlsOf(queue)]
+  const items = (status: string, number: number): Content => {
+    const label = `${TITLES.get(status)} of ${path}: ${count(number)}`
+    return number > 0 ? h('a', { href: hrefOf('queues', { path, status }), 'aria-label': label }, count(number)) : '0'
+  }
+  const counts = [items('waiting', waiting), items('running', inProgress), items('delayed', delayed)]
+  return [name, ...counts, dead > 0 ? letters : '0', controlsOf(queue)]
 }
 
 function pauseOf({ pausedAt }: QueueView): Content {
@@ -179,10 +185,13 @@ function lettersScreen(path: string): Screen {
 }
 
 function figuresOf(queue: QueueView): Content {
-  const { waiting, inProgress, delayed, dead } = queue
+  const { path, waiting, inProgress, delayed, dead } = queue
+  const lists = [...TITLES, ['', 'Dead letters']].map(([status = '', title], at) =>
+    h('span', {}, at > 0 && '· ', h('a', { href: hrefOf('queues', { path, status }) }, title)),
+  )
   return card(
     figures({ Waiting: waiting, 'In progress': inProgress, Delayed: delayed, 'Dead letters': dead }),
-    h('div', { class: 'row' }, pauseOf(queue), h('div', { class: 'push' }, controlsOf(queue))),
+    h('div', { class: 'row' }, lists, pauseOf(queue), h('div', { class: 'push' }, controlsOf(queue))),
   )
 }
 
@@ -194,5 +203,80 @@ function letterRow({ id, path, value, reason, taker, deliveries, since }: Letter
     relativeTime(since),
     count(deliveries),
     h('div', { class: 'actions changes' }, putBack, action('Discard', 'discard', id)),
+  ]
+}
+
+const TITLES = new Map([
+  ['waiting', 'Waiting items'],
+  ['running', 'Items in progress'],
+  ['delayed', 'Delayed items'],
+])
+
+/** A later put of an item's key has the same id, and is another row. */
+const subjectOf = ({ id, revision }: ItemView) => `${id} ${revision}`
+
+/** The route has `after` for a later page. */
+function itemsScreen(path: string, status: string): Screen {
+  let shown: ItemsView | undefined
+  const name = TITLES.get(status) ?? 'Items'
+  const [depth, list, pages] = [h('div', {}), h('div', {}), h('div', { class: 'row' })]
+  const title = heading(`${name} of `)
+  title.append(typed(path))
+
+  const remove = (subject: string): void => {
+    const { id, revision, value, takenAt } = shown!.rows.find(item => subjectOf(item) === subject)!
+    const isRunning = takenAt !== undefined
+    const effect = isRunning
+      ? 'This deletes the item, and aborts its lease. Its handler may work on, beside the next item of its key.'
+      : 'This deletes the item, unless it has begun to run.'
+    const change = { name: 'remove', parameters: { path, id, revision, ...(isRunning && { running: '1' }) } } as const
+    showDialog(
+      ['Remove this item of ', typed(path), '?'],
+      [value !== '' && h('pre', {}, value), h('p', {}, `${effect} A later put of its key stays.`)],
+      writeOf('Remove it', 'Removing…', change, 'The item is removed.'),
+    )
+  }
+  onAction(list, { remove })
+  onAction(
+    depth,
+    controlsFor(() => shown!.queue!),
+  )
+
+  const pageLink = (text: string, after = '') => h('a', { href: hrefOf('queues', { path, status, after }) }, text)
+  return {
+    element: h('div', { class: 'stack' }, title, depth, card(list, pages)),
+    views: ['items'],
+    show({ name: viewName, view }) {
+      if (viewName !== 'items') return
+      shown = view
+      const { queue, rows, hasMore } = view
+      const headings = ['Item', 'When', 'Last error', '#Deliveries', 'Actions']
+      const none = soft(queue === undefined ? 'There is no queue at this path.' : 'There are no such items.')
+      update(depth, queue && figuresOf(queue))
+      update(list, rows.length > 0 ? table(name, headings, rows.map(itemRow)) : none)
+      update(
+        pages,
+        currentRoute().query.has('after') && pageLink('First'),
+        hasMore && pageLink('Next', rows.at(-1)!.id),
+      )
+    },
+    fail(viewName) {
+      if (viewName === 'items') for (const part of [depth, list, pages]) update(part)
+    },
+  }
+}
+
+function itemRow(item: ItemView): Content[] {
+  const { path, value, putAt, dueAt, takenAt, taker, lastError, deliveries } = item
+  return [
+    pathLink(path, value || '(no data)'),
+    [
+      takenAt !== undefined && h('p', {}, 'taken ', relativeTime(takenAt), ' by ', typed(taker)),
+      dueAt !== undefined && h('p', {}, 'due ', relativeTime(dueAt)),
+      soft('put ', relativeTime(putAt)),
+    ],
+    lastError !== '' && h('p', { class: 'error' }, typed(lastError)),
+    count(deliveries),
+    h('div', { class: 'actions changes' }, action('Remove', 'remove', subjectOf(item))),
   ]
 }

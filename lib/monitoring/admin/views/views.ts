@@ -14,6 +14,7 @@ import type { Readers } from '../live-streams.ts'
 import { badParameter, branchesIn, filterIn, pathIn, wholeNumberIn, zxidIn } from '../parameters.ts'
 import type { ListTopic, MemberAnswer, Source } from '../source.ts'
 import { activityView, electionsView, ensembleView } from './ensemble-view.ts'
+import { itemsReader } from './items-view.ts'
 import { locate } from './locate.ts'
 import { locksView } from './lock-view.ts'
 import { mergedSessions, mergedWatches } from './merged-lists.ts'
@@ -154,6 +155,8 @@ function treeReader(name: string, query: URLSearchParams, filter: string): (read
       return reads => queuesView(reads, filter)
     case 'limits':
       return reads => limitsView(reads, filter)
+    case 'items':
+      return itemsReader(query)
     case 'letters': {
       const path = pathIn(query)
       return reads => lettersView(reads, path, offset)
