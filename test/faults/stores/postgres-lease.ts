@@ -44,10 +44,9 @@ describe('a fleet on PostgreSQL that loses its lease', function () {
   }
 
   const allVote = (members: readonly StartedClient[]) =>
-    eventually(
-      () => expect(members.map(zk => zk.peer?.status.role).join()).to.match(/^(\b(lead|follow)ing,?)+$/),
-      WAIT_MS,
-    )
+    eventually(() => {
+      for (const zk of members) expect(zk.peer?.status.role).to.be.oneOf(['leading', 'following'])
+    }, WAIT_MS)
 
   async function startFleet(more = {}): Promise<StartedClient[]> {
     const members = [await startMember(url, more)]

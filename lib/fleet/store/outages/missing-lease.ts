@@ -13,10 +13,13 @@ import { type StoreContext, StoreTask } from '../store-task.ts'
 /** Most elections are over by then. */
 const FIRST_MS = 500
 const EVERY_MS = 1000
+/** A report stands through a few rounds in which a busy voter does not answer. */
+const KEPT_MS = 5000
 
 export class MissingLease extends StoreTask {
   readonly #record: Pick<RecordKeeper, 'whyNoLease'>
   #told: HealthCause | undefined
+  #toldAt = 0
   #askAt: number | undefined
   #logged: HealthCause['code'] | undefined
 
@@ -57,7 +60,11 @@ export class MissingLease extends StoreTask {
       Promise.all(voters.map(at => sendRequest(at, { kind: 'query' }, limit))),
     )
     const before = this.#told
-    this.#told = leaseCause(answers.filter(answer => answer.kind === 'member'))
+    const members = answers.filter(answer => answer.kind === 'member')
+    const told = leaseCause(members)
+    if (told !== undefined) this.#toldAt = now
+    const isOver = members.some(({ serving }) => serving) || now >= this.#toldAt + KEPT_MS + spacing
+    this.#told = told ?? (isOver ? undefined : before)
     const { cause } = this
     if (cause !== undefined) host.monitors.elections.discount()
     if (cause !== undefined && cause.code !== this.#logged)

@@ -67,6 +67,16 @@ describe('an outage of the store that outlasts the lease', function () {
           expect(fleet.wanted.flatMap(({ causes }) => causes)).to.deep.equal([])
         }))
 
+  it('stays named while the voter that leads is too busy to answer', () =>
+    run(async fleet => {
+      const members = await fleet.begin(4)
+      fleet.failStore(storeFaults.refusing)
+      await fleet.pass(LEASE_MS + 2000)
+      const observer = members.find(({ votes }) => !votes)!
+      for (const each of members) if (each !== observer) each.running!.process.pause()
+      await fleet.never('A32', () => observer.causes[0]?.code !== 'store-unavailable' && 'it has forgotten', 3000)
+    }))
+
   it('is not blamed on the event loop if it comes again and again', () =>
     run(async (fleet, log) => {
       await fleet.begin(1)
