@@ -22,7 +22,7 @@ async function run(play: (fleet: StoredFleet, log: string[]) => Promise<void>, p
   const log: string[] = []
   const story = {
     name: 'A32: the words of an outage',
-    setting: { proof, storeLeaseMs: LEASE_MS },
+    setting: { proof, storeLeaseMs: LEASE_MS, freeAddressesAreSilent: proof === 'none' },
     play: (fleet: StoredFleet) => play(fleet, log),
   }
   const { loggerOf } = Platform.prototype
