@@ -6,6 +6,7 @@
  */
 import { nameOf, parentOf } from '../../../lib/model/tree/path.ts'
 import type { QueueItem } from '../../../lib/recipes/index.ts'
+import { hashOf } from '../../../lib/recipes/queue/queue-layout.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { Chain, Committed } from '../host/checkers/chain.ts'
 
@@ -63,6 +64,8 @@ interface Claim {
   readonly last: KeyedPut | undefined
   readonly claims: number
   readonly isPaused: boolean
+  /** Its taker only queues the next run of the key, and calls no handler. */
+  readonly isReplaced: boolean
 }
 
 export class KeyedItems {
@@ -189,8 +192,11 @@ export class KeyedItems {
       if (own.some(({ path }) => path.includes(id))) key.changes++
       const lease = own.find(({ type, path }) => type === 'deleted' && parentOf(path) === `${this.#root}/entries/${id}`)
       if (isOfCaller && lease !== undefined) {
-        const put = items.has(name) ? this.#claims.get(lease.path)?.last : last
-        if (!this.#isAskedFor(id, put, true))
+        const claim = items.has(name) ? this.#claims.get(lease.path) : undefined
+        const put = items.has(name) ? claim?.last : last
+        // No value runs under such a claim, so its end takes nothing from a later put.
+        const calls = claim?.isReplaced ? [...this.#itemRemovals].map(call => call.put) : [put]
+        if (!calls.map(each => this.#isAskedFor(id, each, true)).includes(true))
           throw new Violation('K24', `${put?.value} is removed while it runs, and no call has asked for that`)
       }
       if (items.has(name)) continue
@@ -208,8 +214,10 @@ export class KeyedItems {
     for (const { type, path } of own) {
       if (type === 'created' && parentOf(path) === `${this.#root}/dead`) this.#checkDeath(nameOf(path))
       const key = [...this.#keys.values()].find(({ id }) => parentOf(path) === `${this.#root}/entries/${id}`)
-      if (type === 'created' && key !== undefined)
-        this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused })
+      if (type !== 'created' || key === undefined) continue
+      const pointer = this.#chain.now(`${this.#root}/keys/${hashOf(key.id!)}/${key.id}`)
+      const isReplaced = pointer?.value?.includes('"priority"') === true
+      this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused, isReplaced })
     }
     if (this.#names('keys').length !== items.size) throw new Violation('K21', 'a key has no item')
     this.#noteRefusals()

@@ -139,8 +139,8 @@ const mutants: readonly Mutant[] = [
     'remove deletes a later put of the key',
     /no call has asked|at the confirmation/,
     'items/item-removal',
-    'revision === revisionOf(entry, pointer)\n  const isListedRun',
-    'true\n  const isListedRun',
+    'revision === revisionOf(entry, pointer)\n  if (!isListed',
+    'true\n  if (!isListed',
   ],
   [
     'remove deletes a running item without the option',
@@ -153,8 +153,8 @@ const mutants: readonly Mutant[] = [
     'remove ends the run of a later put',
     /while it runs/,
     'items/item-removal',
-    ' && entry.czxid <= revision && revision < lock!.czxid',
-    '',
+    'entry!.czxid <= revision && revision < lock!.czxid',
+    'true',
   ],
   [
     'remove takes a conflict for success',

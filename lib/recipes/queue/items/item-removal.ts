@@ -100,15 +100,19 @@ async function stepsFor(
   revision: bigint | undefined,
   signal: AbortSignal,
 ): Promise<MultiOp<Uint8Array>[] | undefined> {
-  const { id, entry, pointer, lease, lock } = item
+  const { id, entry, pointer, lease } = item
   if (entry === undefined) return undefined
   const isListed = revision === undefined || revision === revisionOf(entry, pointer)
-  const isListedRun =
-    !isListed && lease !== undefined && nextRunOf(pointer) && entry.czxid <= revision && revision < lock!.czxid
-  if (!isListed && !isListedRun) return undefined
+  if (!isListed && !isRunOf(revision, item)) return undefined
   const acl = await folders.acl(signal)
   const ofLease = lease === undefined ? [] : [op.delete(joinPath(layout.entry(id), lease))]
   // The next taker queues the later put, as after a crash.
   if (!isListed) return [...ofLease, op.delete(layout.lock(id))]
   return [...ofLease, ...removalSteps(layout, item, acl), ...keyRemovalSteps(layout, item)]
+}
+
+/** Whether a taker has claimed the item with this revision, and a later put has come since. */
+function isRunOf(revision: bigint, { entry, pointer, lease, lock }: ItemState): boolean {
+  if (lease === undefined || nextRunOf(pointer) === undefined || pointer!.stat.mzxid < lock!.czxid) return false
+  return entry!.czxid <= revision && revision < lock!.czxid
 }
