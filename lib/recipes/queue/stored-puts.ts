@@ -21,6 +21,8 @@ export class StoredPuts {
   /** The waits for the store. One outlasts its claim if that is given up. */
   #pending = 0
   #waits = new AbortController()
+  /** The last wait that has begun beside a claim. */
+  #asked: { readonly put: bigint; readonly stored: Promise<void> } | undefined
 
   constructor(internals: ClientInternals) {
     this.#internals = internals
@@ -42,12 +44,27 @@ export class StoredPuts {
     return false
   }
 
+  /** Begins the wait beside the claim, so the question to the leader shares its round trip. */
+  ask(put: bigint): void {
+    if (put <= this.#stored || put === this.#asked?.put) return
+    const asked = { put, stored: this.#begin(put) }
+    this.#asked = asked
+    // `wait` begins again, and reports the error.
+    asked.stored.catch(() => {
+      if (this.#asked === asked) this.#asked = undefined
+    })
+  }
+
+  #begin(put: bigint): Promise<void> {
+    this.#pending++
+    return this.#internals.durability.stored(put, this.#waits.signal).finally(() => this.#pending--)
+  }
+
   /** Resolves with false if the store is late, or a restore has lost the put. */
   async wait(put: bigint, signal: AbortSignal): Promise<boolean> {
     if (put <= this.#stored) return true
-    const { clock, durability } = this.#internals
-    this.#pending++
-    const stored = durability.stored(put, this.#waits.signal).finally(() => this.#pending--)
+    const { clock } = this.#internals
+    const stored = this.#asked?.put === put ? this.#asked.stored : this.#begin(put)
     const atLimit = (): boolean => {
       signal.throwIfAborted()
       if (this.#late === undefined || put < this.#late) this.#late = put
@@ -69,6 +86,7 @@ export class StoredPuts {
   /** Call it when the taker has no request left. */
   stopWaiting(): void {
     if (this.#pending === 0) return
+    this.#asked = undefined
     this.#waits.abort()
     this.#waits = new AbortController()
   }

@@ -66,7 +66,8 @@ async function costOf(fleet: StoredFleet, call: (n: number) => Promise<unknown>,
     if (pauseMs > 0) await fleet.pass(pauseMs)
     writes.push(socketWrites - before)
   }
-  return [Math.round(median(times) / ROUND_TRIP_MS), median(writes)]
+  const ms = pauseMs > 0 ? Math.max(...times) : median(times)
+  return [Math.round(ms / ROUND_TRIP_MS), median(writes)]
 }
 
 type Cost = readonly [roundTrips: number, socketWrites: number]
