@@ -18,17 +18,21 @@ describe('the span at the leader', () => {
     from = (leader % 3) + 1
     zk = await ensemble.client(from, { codec: text })
     await zk.create('/a')
+    await untilCommitted()
     seen = new Recorder()
   })
   afterEach(async () => {
     seen[Symbol.dispose]()
     await ensemble.close()
   })
+  /** The follower answers before the leader commits. */
+  const untilCommitted = () => ensemble.advance(50)
   const results = () => seen.leader.map(({ operation, outcome, error }) => [operation, outcome, error?.code])
 
   it('has the context of the call, and lasts from the arrival to the commit', async () => {
     const began = ensemble.clock.now()
     const { mzxid, mtime } = await zk.chroot('/a').set('/', 'one')
+    await untilCommitted()
     const [span] = seen.leader
     expect(span).to.include({ operation: 'setData', path: '/a', session: zk.session.id, leader, from })
     expect(span).to.include({ traceparent: TRACEPARENT, tracestate: TRACESTATE, zxid: mzxid, outcome: 'ok' })
@@ -67,6 +71,7 @@ describe('the span at the leader', () => {
       return zk.set('/a', `${n}`)
     })
     const stats = await Promise.all(calls)
+    await untilCommitted()
     const expected = stats.flatMap(({ mzxid }, n) => (n % 3 === 0 ? [] : [[parent(n), undefined, mzxid]]))
     expect(seen.leader.map(({ traceparent, tracestate, zxid }) => [traceparent, tracestate, zxid])).to.eql(expected)
   })

@@ -105,7 +105,7 @@ function recurringBlocks({ crossed, seeds, noiseMs }: Size): void {
 
     // The figures of docs/internals/design.md.
     for (const [calmMs, ms] of [
-      [0, 4600],
+      [0, 4800],
       [60_000, 1400],
       [120_000, 500],
     ] as const)

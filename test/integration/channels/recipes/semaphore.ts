@@ -164,7 +164,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     expect(await other.getChildren('/sem/leases')).to.have.length(1)
     await other.delete(first)
     await bench.run(waiting)
-    expect(await other.getChildren('/sem/leases')).to.have.length(3)
+    expect(await other.getChildren('/sem/leases', { fresh: true })).to.have.length(3)
     await other.delete(permit)
   })
 
