@@ -63,7 +63,7 @@ describe('the lists and dialogs of the admin page in a browser', function () {
     /** The screen, the controls of its rows, and a function that adds a row and returns one that removes it. */
     const lists: Record<string, [string, string, (path: string) => Promise<() => Promise<unknown>>]> = {
       queues: ['queues?filter=', '[data-action=purge]', path => new Queue(zk, path).put('x').then(() => drop(path))],
-      problems: ['members?', '.card p a', path => new Queue(zk, path).pause().then(() => drop(path))],
+      problems: ['members?', '.card a[href*=problems]', path => new Queue(zk, path).pause().then(() => drop(path))],
       settings: [
         'settings?filter=',
         '[data-action=create]',
