@@ -34,8 +34,10 @@ export class JournalRows implements FramePlace {
   write({ bytes, zxid }: FrameWrite, backup: BackupOrigin, signal: AbortSignal): Promise<boolean> {
     this.#last = zxid
     return underOwnIndex(this.#objects, async own => {
-      const follows = this.#isNamedIn(own) && hasAtLeast(own.index, backup)
-      return follows && this.#store.insertRow(frameName(this.#id, zxid), bytes, guardOf(own), signal)
+      if (!this.#isNamedIn(own) || !hasAtLeast(own.index, backup)) return false
+      // An upload has overtaken it, and the deletes may have passed its name.
+      if (hasAtLeast(own.index, { ...backup, zxid })) return true
+      return this.#store.insertRow(frameName(this.#id, zxid), bytes, guardOf(own), signal)
     })
   }
 

@@ -38,14 +38,6 @@ interface UpdatedRow {
 
 export class PostgresStore implements Store {
   readonly maxBytes = 16 * 1024 * 1024
-  readonly traits: StoreTraits = {
-    ...POSTGRES_TRAITS,
-    rows: {
-      insert: (name, data, guard, signal) => this.#guarded(INSERT_ROW, [name, bytesOf(data)], guard, signal),
-      read: (...given) => this.#readRows(...given),
-      delete: ({ after, until }, guard, signal) => this.#guarded(DELETE_ROWS, [after, until], guard, signal),
-    },
-  }
   readonly #fleet: string
   readonly #connections: Connections
   /** By name, the row that this adapter has last updated. */
@@ -55,6 +47,18 @@ export class PostgresStore implements Store {
   constructor({ url, fleet }: { readonly url: string; readonly fleet: string }) {
     this.#fleet = fleet
     this.#connections = new Connections(url)
+  }
+
+  /** A getter, so that `{ ...store, read, write }` lacks it. The journal would go past that adapter's methods. */
+  get traits(): StoreTraits {
+    return {
+      ...POSTGRES_TRAITS,
+      rows: {
+        insert: (name, data, guard, signal) => this.#guarded(INSERT_ROW, [name, bytesOf(data)], guard, signal),
+        read: (...given) => this.#readRows(...given),
+        delete: ({ after, until }, guard, signal) => this.#guarded(DELETE_ROWS, [after, until], guard, signal),
+      },
+    }
   }
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {

@@ -191,6 +191,31 @@ describe('the statements of a store in PostgreSQL', function () {
       expect(await rows()).to.equal(1)
     })
 
+    it('leave no row of a frame that an upload has overtaken', async () => {
+      const { append, upload, writer, rows } = await lead()
+      await append(6)
+      await upload(7)
+      await writer.review(signal)
+      expect([await append(7), await append(8)]).to.eql([true, true])
+      await upload(8)
+      await writer.review(signal)
+      expect(await rows()).to.equal(0)
+    })
+
+    it('do not go past an adapter that is made from this one, and renames its objects', async () => {
+      const inner = await open()
+      const store: Store = {
+        ...inner,
+        read: (name, ...rest) => inner.read(`my-${name}`, ...rest),
+        write: (name, ...rest) => inner.write(`my-${name}`, ...rest),
+        delete: (name, ...rest) => inner.delete(`my-${name}`, ...rest),
+      }
+      const backups = backupsIn(store)
+      await backups.upload(origin(5), Readable.from([Buffer.of(1)]), signal)
+      if (store.traits?.rows) await backups.journal.open({ ...origin(5), epoch: 1 }, signal)
+      expect((await backups.latest(signal))?.zxid).to.eql(zxid(1, 5))
+    })
+
     it('give a reader all writes, although the leader deletes frames between its statements', async () => {
       const { url, append, upload, writer } = await lead()
       await append(6)
