@@ -11,7 +11,6 @@ import { awaitAtMost, onAbort } from '../../platform/waits.ts'
 import type { PostgresClient, PostgresDriver, PostgresResult } from '../optional-package.ts'
 import { StoreRefusal } from '../room/refusal.ts'
 import type { DriverUrl } from './driver-url.ts'
-import { READ_ONLY } from './postgres-errors.ts'
 
 /** Shorter than the timeout of a call, so that its error has the cause. */
 const CONNECT_MS = 4500
@@ -67,11 +66,9 @@ export class Connection {
       .finally(cancel)
   }
 
-  async query(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
+  query(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
     // The driver's own promise keeps the values and the result until a full garbage collection.
-    const result = await this.#call<PostgresResult>(signal, done => this.#client.query(sql, values, done))
-    if (result.rows[0]?.replica === 'true') throw Object.assign(new Error('it is a replica'), { code: READ_ONLY })
-    return result
+    return this.#call<PostgresResult>(signal, done => this.#client.query(sql, values, done))
   }
 
   /** It never rejects. */

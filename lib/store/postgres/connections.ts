@@ -2,6 +2,7 @@
  * The connections of one store. They take few processes of the server, whatever fails.
  * - A process that waits for a lock or a replica does not notice the end of its connection. So a failed statement
  *   keeps its place, until the server says that it has ended. A pooler hides the process, so a comment names it.
+ * - An instance that has ended counts nothing. So a new connection first waits for the table with a limit.
  * - No statement is cancelled, because that would make a commit visible without its replica.
  * - A failed or overdue statement closes the idle connections. After a failover they may lead to a replica, or nowhere.
  */
@@ -11,8 +12,8 @@ import { awaitAtMost, within } from '../../platform/waits.ts'
 import { type PostgresResult, requireOptional } from '../optional-package.ts'
 import { Connection } from './connection.ts'
 import { driverUrl } from './driver-url.ts'
-import { hasState, NO_RIGHT } from './postgres-errors.ts'
-import { RUNNING } from './statements.ts'
+import { hasState, NO_RIGHT, READ_ONLY } from './postgres-errors.ts'
+import { AWAIT_TABLE, CREATE, RUNNING } from './statements.ts'
 
 /** A call that hangs must leave room for its repeat, and for the record. At rest, one or two stay open. */
 const PROCESSES_MAX = 4
@@ -25,6 +26,7 @@ interface Named {
   readonly connection: Connection
   /** Each of its statements begins with it. */
   readonly comment: string
+  hasSeenTable: boolean
 }
 
 export class Connections {
@@ -105,18 +107,26 @@ export class Connections {
   }
 
   async #run(sql: string, values: unknown[], signal: AbortSignal): Promise<PostgresResult> {
-    const { connection, comment } = this.#takeIdle() ?? (await this.#open(signal))
+    const named = this.#takeIdle() ?? (await this.#open(signal))
+    const { connection, comment } = named
     const cancelOverdue = this.#clock.schedule(OVERDUE_MS, () => this.#closeIdle())
     try {
-      const result = await connection.query(comment + sql, values, signal).finally(cancelOverdue)
+      if (!named.hasSeenTable && sql !== RUNNING && sql !== CREATE) {
+        await connection.query(comment + AWAIT_TABLE, [], signal)
+        named.hasSeenTable = true
+      }
+      const result = await connection.query(comment + sql, values, signal)
+      if (result.rows[0]?.replica === 'true') throw Object.assign(new Error('it is a replica'), { code: READ_ONLY })
       const cancelExpiry = this.#isClosed ? undefined : this.#clock.schedule(IDLE_MS, () => void connection.close())
-      if (cancelExpiry) this.#idle.push({ connection, comment, cancelExpiry })
+      if (cancelExpiry) this.#idle.push({ ...named, cancelExpiry })
       return result
     } catch (error) {
       if (sql !== RUNNING) this.#failed += 1
       void connection.close()
       this.#closeIdle()
       throw error
+    } finally {
+      cancelOverdue()
     }
   }
 
@@ -135,7 +145,7 @@ export class Connections {
   async #open(signal: AbortSignal): Promise<Named> {
     if (this.#isClosed) throw new Error('the store is closed')
     const connection = new Connection(this.#driver, this.#url, this.#clock)
-    const named = { connection, comment: `${this.#prefix} ${++this.#opened} */ ` }
+    const named = { connection, comment: `${this.#prefix} ${++this.#opened} */ `, hasSeenTable: false }
     this.#all.add(named)
     void connection.closed.then(() => this.#all.delete(named))
     await connection.connect(signal)

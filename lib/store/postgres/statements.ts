@@ -2,9 +2,16 @@
 
 /**
  * `if not exists` would need the right to create even what exists. The loser of a race finds the table.
+ * A `pg_restore` that finds it reports errors, and restores none of its rows.
  * The data are encrypted, so they do not compress. The usual index stays in its row, where an update is cheapest.
  */
 export const CREATE = `do $$ begin
+  begin
+    if exists (select from pg_stat_activity where application_name = 'pg_restore' and datname = current_database()) then
+      raise 'pg_restore is running in the database, and may bring the table vivarium.objects. Wait for its end';
+    end if;
+  exception when insufficient_privilege then null;
+  end;
   if not exists (select from pg_namespace where nspname = 'vivarium') then create schema vivarium; end if;
   create table vivarium.objects (
     fleet text, name text, version text not null, data bytea not null, primary key (fleet, name)
@@ -25,12 +32,15 @@ const TIMELINE = `case when to_regprocedure('aurora_version()') is null
 const KEY = 'fleet = $1 and name = $2'
 /** By its key, the server would visit all old versions of the row while vacuum is held back. No index serves this. */
 const keyAt = (place: string) => `ctid = ${place}::tid and (fleet, name) is not distinct from ($1, $2)`
+const LOCK_TIMEOUT = "set_config('lock_timeout', '4s', true)"
 /**
  * They hold for this transaction, whatever the server or the role has. The warning tells of a cancelled wait for the
  * replica. A write that waits behind such a commit gives its process back before its call times out.
  */
 const SETTINGS = `set_config('synchronous_commit', 'on', true) || set_config('client_min_messages', 'warning', true)
-  || set_config('lock_timeout', '4s', true) <> ''`
+  || ${LOCK_TIMEOUT} <> ''`
+/** A statement waits for a locked table before its own settings apply. This one gives its process back. */
+export const AWAIT_TABLE = `select ${LOCK_TIMEOUT}; select from vivarium.objects limit 0`
 /** It fails while the table lacks its key, as during a `pg_restore`. A second row would keep the key from returning. */
 const UNLESS_PRESENT = 'on conflict (fleet, name) do nothing'
 export const INSERT = `insert into vivarium.objects (fleet, name, version, data) select $1, $2, $3, $4 where ${SETTINGS}

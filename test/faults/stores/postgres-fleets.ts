@@ -153,8 +153,7 @@ describe('a fleet on PostgreSQL', function () {
     await untilJournal(url)
     const restore = await server.save()
     for (let round = 0; round < 20; round++) await allWrite(all)
-    // A leader that finds no table creates one, and pg_restore would then complain.
-    await restore('--clean', '--single-transaction')
+    await restore('--clean', '--exit-on-error')
     for (let round = 0; round < 3; round++) await allWrite(all)
     await expectAllWrites(url)
   })

@@ -97,19 +97,47 @@ describe('the statements of a store in PostgreSQL', function () {
     const version = await put(store)
     {
       await using session = await server.session()
+      await Promise.all([get(store), get(store), get(store)])
       await session.sql('begin; lock vivarium.objects')
-      for (let count = 1; count <= 3; count++) {
-        const giveUp = new AbortController()
-        const reading = failure(store.read('a', giveUp.signal))
-        await server.waiting('Lock', count)
-        giveUp.abort()
-        await reading
-      }
+      const giveUp = new AbortController()
+      const reading = Array.from({ length: 3 }, () => failure(store.read('a', giveUp.signal)))
+      await server.waiting('Lock', 3)
+      giveUp.abort()
+      await Promise.all(reading)
       for (let count = 0; count < 3; count++)
         expect(await failure(store.read('a', AbortSignal.timeout(10_000)))).to.match(/still wait .*Lock relation/)
       expect(await server.sql("select count(*) from pg_stat_activity where application_name = 'locked'")).to.equal('4')
     }
     expect((await eventually(() => get(store)))!.version).to.equal(version)
+  })
+
+  it('leave no process of instances that start and end while the table is locked', async () => {
+    await put(await open())
+    await using session = await server.session()
+    await session.sql('begin; lock vivarium.objects')
+    const starting = await Promise.all([open(), open()])
+    for (const store of starting) void failure(get(store))
+    await server.waiting('Lock', 2)
+    await Promise.all(starting.map(store => store.close!()))
+    await server.waiting('Lock', 0)
+  })
+
+  it('create no table beside a pg_restore, which would then fail', async () => {
+    const store = await open()
+    await put(store)
+    const restore = await server.save()
+    await using session = await server.session()
+    await session.sql(`select pg_advisory_lock(1);
+      create function pause() returns event_trigger language plpgsql
+        as $$ begin perform pg_advisory_xact_lock(1) where session_user = 'admin'; end $$;
+      create event trigger pause on ddl_command_start when tag in ('create schema') execute function pause()`)
+    const restoring = restore('--clean', '--exit-on-error')
+    await eventually(async () => expect(await session.sql('select from pg_locks where not granted')).to.have.length(1))
+    const error = await failure(put(store))
+    await session.sql('select pg_advisory_unlock(1)')
+    await restoring.finally(() => session.sql('drop function pause cascade'))
+    expect(error).to.include('pg_restore is running')
+    expect(await get(store)).to.not.equal(undefined)
   })
 
   it('insert no row while the table lacks its key, and name the repair of one that has rows twice', async () => {
