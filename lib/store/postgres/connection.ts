@@ -33,7 +33,7 @@ export class Connection {
   #isEnding = false
 
   /** Throws if the driver refuses the URL, or cannot read a file that it names. */
-  constructor({ Client }: PostgresDriver, { url, bindsChannel }: DriverUrl, clock: Pick<Clock, 'schedule'>) {
+  constructor({ Client }: PostgresDriver, { url, bindsChannel, tls }: DriverUrl, clock: Pick<Clock, 'schedule'>) {
     this.#clock = clock
     this.closed = new Promise(resolve => this.#socket.once('close', () => resolve()))
     this.#client = new Client({
@@ -43,6 +43,8 @@ export class Connection {
       stream: this.#socket,
     })
     const { connection } = this.#client
+    // The URL would replace an option `ssl`. The driver hides the key from a copy.
+    connection.ssl &&= { ...connection.ssl, key: connection.ssl.key, ...tls }
     this.#client.on('error', this.#fail)
     // The text of the warning depends on the server's language.
     this.#client.on('notice', ({ routine }) => routine === 'SyncRepWaitForLSN' && this.#fail(new Error(UNREPLICATED)))

@@ -7,6 +7,7 @@
  * - A failed or overdue statement closes the idle connections. After a failover they may lead to a replica, or nowhere.
  */
 import { randomUUID } from 'node:crypto'
+import { reasonIn } from '../../model/errors.ts'
 import { systemClock } from '../../platform/clock.ts'
 import { awaitAtMost, within } from '../../platform/waits.ts'
 import { type PostgresResult, requireOptional } from '../optional-package.ts'
@@ -148,7 +149,13 @@ export class Connections {
     const named = { connection, comment: `${this.#prefix} ${++this.#opened} */ `, hasSeenTable: false }
     this.#all.add(named)
     void connection.closed.then(() => this.#all.delete(named))
-    await connection.connect(signal)
+    await connection.connect(signal).catch(cause => {
+      const { hints } = this.#url
+      if (hints.length === 0 || signal.aborted) throw cause
+      throw Object.assign(new Error([reasonIn(cause) || cause.code, ...hints].join('. '), { cause }), {
+        code: cause.code,
+      })
+    })
     return named
   }
 }
