@@ -1,6 +1,7 @@
 /**
  * The children of each znode: a ring of their rows, oldest first.
  * - The set of names is built on first use, and kept up to date from then on.
+ * - A long listing keeps the names by their rows instead, because hashing them all would block the thread.
  * - A child may come before its parent, as in an image.
  */
 import { nameOf, parentOf } from '../../model/tree/path.ts'
@@ -12,13 +13,20 @@ interface Ring {
   first: Row
   size: number
   names: Set<string> | undefined
+  /** Only while there is no set. */
+  listed: Map<Row, string> | undefined
+}
+
+interface Names extends Paths {
+  namesAt(rows: readonly Row[], parent: string): string[]
 }
 
 const SLASH = 0x2f
+const LONG_LISTING = 10_000
 const NONE: ReadonlySet<string> = new Set()
 
 export class Children {
-  readonly #paths: Paths
+  readonly #paths: Names
   /** Only of znodes that have children. */
   readonly #rings = new Map<string, Ring>()
   readonly #next = new Column()
@@ -26,7 +34,7 @@ export class Children {
   /** A cache: siblings are mostly added one after another. */
   #lastAddedTo: Ring | undefined
 
-  constructor(paths: Paths) {
+  constructor(paths: Names) {
     this.#paths = paths
   }
 
@@ -38,7 +46,21 @@ export class Children {
     const ring = this.#rings.get(parent)
     if (ring === undefined) return NONE
     ring.names ??= this.#namesIn(ring)
+    ring.listed = undefined
     return ring.names
+  }
+
+  /** The names as a new array. */
+  list(parent: string): string[] {
+    const ring = this.#rings.get(parent)
+    if (ring === undefined || ring.names !== undefined || ring.size <= LONG_LISTING) return [...this.names(parent)]
+    if (ring.listed !== undefined) return [...ring.listed.values()]
+    const rows: Row[] = []
+    for (let row = ring.first; rows.length < ring.size; row = this.#next.get(row)) rows.push(row)
+    const names = this.#paths.namesAt(rows, parent)
+    ring.listed = new Map()
+    for (let at = 0; at < rows.length; at++) ring.listed.set(rows[at]!, names[at]!)
+    return names
   }
 
   *counts(): Generator<readonly [parent: string, count: number], void, undefined> {
@@ -52,7 +74,7 @@ export class Children {
     this.#lastAddedTo = ring
     if (ring === undefined) {
       const parent = parentOf(path)
-      this.#rings.set(parent, { parent, first: row, size: 1, names: undefined })
+      this.#rings.set(parent, { parent, first: row, size: 1, names: undefined, listed: undefined })
       this.#join(row, row)
       return
     }
@@ -60,6 +82,7 @@ export class Children {
     this.#join(row, ring.first)
     ring.size++
     ring.names?.add(nameOf(path))
+    ring.listed?.set(row, nameOf(path))
   }
 
   remove(path: string, row: Row): void {
@@ -70,6 +93,7 @@ export class Children {
     if (ring.first === row) ring.first = this.#next.get(row)
     this.#join(this.#previous.get(row), this.#next.get(row))
     ring.names?.delete(nameOf(path))
+    ring.listed?.delete(row)
   }
 
   #join(one: Row, next: Row): void {

@@ -9,12 +9,14 @@ import type { StoredZnode } from '../../model/tree/znode.ts'
 import type { ZnodeSource } from '../../model/tree/znode-data.ts'
 import { NO_ROW, type Row } from './column.ts'
 import { FrozenZnodes } from './frozen-znodes.ts'
-import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.ts'
+import { type Beside, besideOf, PATH, pack, packData, packedSize, pathEnd, unpack, unpackPath } from './packed-znode.ts'
 import { PathIndex } from './path-index.ts'
 import { Slabs } from './slabs.ts'
 
 /** The size of the cache. Packing that many znodes takes about 3 ms. */
 const RECENT_MAX = 4096
+const NAMES_BYTES = 64 * 1024
+const SLASH = 0x2f
 
 interface Recent {
   readonly row: Row
@@ -50,6 +52,30 @@ export class ZnodeTable {
 
   pathAt(row: Row): string {
     return unpackPath(this.#slabs.slabOf(row), this.#slabs.startOf(row))
+  }
+
+  /** The names of many children of one parent. They are decoded together, since a native call for each is slow. */
+  namesAt(rows: readonly Row[], parent: string): string[] {
+    const skipped = PATH + Buffer.byteLength(parent) + Number(parent !== '/')
+    const names: string[] = []
+    let joined = Buffer.allocUnsafe(NAMES_BYTES)
+    let length = 0
+    const decode = (): void => {
+      if (length > 0) for (const name of joined.toString('utf8', 0, length - 1).split('/')) names.push(name)
+      length = 0
+    }
+    for (const row of rows) {
+      const slab = this.#slabs.slabOf(row)
+      const from = this.#slabs.startOf(row) + skipped
+      const end = pathEnd(slab, from - skipped)
+      const { bytes } = slab
+      if (length + end - from >= joined.length) decode()
+      if (end - from >= joined.length) joined = Buffer.allocUnsafe(end - from + 1)
+      for (let at = from; at < end; at++) joined[length++] = bytes[at]!
+      joined[length++] = SLASH
+    }
+    decode()
+    return names
   }
 
   /** Returns the new row. Returns NO_ROW, and adds nothing, if the path has one. */

@@ -84,6 +84,10 @@ export class DataTree {
     return this.#contents.children.names(path)
   }
 
+  listChildren(path: string): string[] {
+    return this.#contents.children.list(path)
+  }
+
   childCount(path: string): number {
     return this.#contents.children.count(path)
   }

@@ -19,7 +19,8 @@ export function answerGetChildren(
   if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
   // Building many names is expensive, so their number is checked first.
   if (tree.childCount(path) * TEXT_BYTES_MIN > answerBytesMax) return ANSWER_TOO_LARGE
-  if (textsBytes(tree.childrenOf(path), answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
+  const children = tree.listChildren(path)
+  if (textsBytes(children, answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
   if (watch) watches.watchChild(path)
-  return { kind: 'children', children: [...tree.childrenOf(path)], stat: tree.statOf(path, znode) }
+  return { kind: 'children', children, stat: tree.statOf(path, znode) }
 }
