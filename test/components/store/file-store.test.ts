@@ -1,5 +1,6 @@
-import { constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import fs, { constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -40,6 +41,25 @@ describe('the directory of a store', () => {
 
   it('is not created by a read', async () => {
     expect([await store.read('a', signal), existsSync(folder)]).to.eql([undefined, false])
+  })
+
+  it('A20: shows no write whose folder cannot be synced, since a read may confirm it', async () => {
+    const version = await store.write('a', data, undefined, signal)
+    const { fsync } = fs
+    const failForFolders = (fd: number, done: fs.NoParamCallback) =>
+      fs.fstatSync(fd).isDirectory() ? done(new Error('EIO')) : fsync(fd, done)
+    Reflect.set(fs, 'fsync', failForFolders)
+    syncBuiltinESMExports()
+    try {
+      for (const [name, expected] of [['a', version], ['b']] as const) {
+        expect(String(await rejectionOf(store.write(name, Buffer.from('next'), expected, signal)))).to.include('EIO')
+        expect(String(await rejectionOf(store.read(name, signal)))).to.include('EIO')
+      }
+    } finally {
+      Reflect.set(fs, 'fsync', fsync)
+      syncBuiltinESMExports()
+    }
+    expect(String((await store.read('a', signal))!.data)).to.equal('next')
   })
 
   it('ends an open object when a copy takes its place, so that no journal goes on in the old one', async () => {
