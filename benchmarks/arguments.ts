@@ -33,7 +33,7 @@ interface Bounds {
 }
 
 const ROWS = [...MEASURED_ROWS, REST_ROW]
-const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000' } as const
+const DEFAULTS = { seconds: '1.5', rounds: '7', settle: '90', nodes: '1000000' } as const
 /** For `--quick`. These questions need only Node.js. */
 const QUICK = { names: ['everyday', 'transports'], args: ['--alone', '--seconds=1', '--rounds=1', '--settle=8'] }
 const BOUNDS: Readonly<Record<keyof typeof DEFAULTS | 'in-flight', Bounds>> = {

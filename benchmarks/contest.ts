@@ -25,7 +25,7 @@ export interface ContestOptions {
   /** Length of one measurement. */
   readonly ms: number
   readonly rounds: number
-  /** The longest first load of a contestant. The load before a later measurement gets a quarter of it. */
+  /** Scales the warm-up, as "Warm-up" in benchmarks/README.md says. */
   readonly settleMs: number
   /** Calls in flight, instead of those that a question chooses. */
   readonly inFlight?: readonly number[] | undefined
@@ -48,7 +48,7 @@ export interface ContestOptions {
   readonly withStart?: boolean
   /**
    * The contestant `embedded` takes part. V8's flag holds for a whole process, so `beside` the servers it has its own
-   * ensemble. With `instead`, the ensemble `vivarium` has no flag, and stands for both.
+   * ensemble. With `instead`, the one ensemble is `vivarium`, which has no flag.
    */
   readonly embedded?: 'beside' | 'instead' | undefined
   /** Called with the name of each measurement. */
@@ -104,7 +104,7 @@ export class Contest {
     this.options = options
     this.directory = directory
     this.vivarium = vivarium
-    this.ensembles = new Map([['vivarium', vivarium], ...others])
+    this.ensembles = new Map([[options.embedded === 'instead' ? 'vivarium' : 'serve', vivarium], ...others])
     this.#embedded = embedded
     const applications = new Map<Contestant, Applications>()
     if (embedded !== undefined) applications.set('embedded', embedded)
@@ -127,7 +127,7 @@ export class Contest {
     const { alone, withStart, embedded, peer = {}, lineUp } = options
     const isServer = embedded !== 'instead'
     const [vivarium, ZooKeeper, etcd, beside, start] = await Promise.all([
-      startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium'), isServer }),
+      startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('serve'), isServer }),
       alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
       alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
       embedded === 'beside' ? startVivarium(await folder('embedded'), shape, { options: peer }) : undefined,

@@ -1,19 +1,20 @@
 /** The names of everything that is measured, in the order of the columns of a table. */
 
 /**
- * `vivarium` runs as `vivarium serve` does, and its client port is loaded as ZooKeeper's is.
+ * `serve` runs as `vivarium serve` does, and its client port is loaded as ZooKeeper's is.
  * `embedded` is three such peers without V8's flag, loaded from inside. `start` is three members of `start()` with its
  * defaults, loaded in the same way. `minimal` is three Node.js processes that do only the I/O of a write.
+ * `vivarium` is the set-up of a question that has only one.
  */
-const SERVERS = ['vivarium', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
+const SERVERS = ['vivarium', 'serve', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 /**
- * Three instances of `start()` with a store. `bare` is in memory too, and uses no recipes. `former` is `in-memory` with
- * another version of vivarium. `far-store` is `in-memory` with a remote store, and `sql-store` with PostgreSQL.
+ * Three instances of `start()`: in memory with such a store, or on `disks` without a store. `bare` is `file-store`
+ * without recipes, and `former` is `file-store` with another version of vivarium.
  */
-const SERVICES = ['in-memory', 'former', 'far-store', 'sql-store', 'on-disks', 'bare'] as const
-/** `in-memory` with the flags for a small heap, and without. */
+const SERVICES = ['file-store', 'former', 'disks', 'postgres-store', 's3-store', 'bare'] as const
+/** `file-store` with the flags for a small heap, and without. */
 const HEAPS = ['flags', 'no-flags'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
 /** Ensembles of `vivarium bench`: 3, 5 or 7 voters, and three voters with 2 or 4 observers. */

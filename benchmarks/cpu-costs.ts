@@ -90,7 +90,7 @@ async function measure(which: string, programs: string, directory: string, gener
     )
   await ensemble.stop()
   const instance = join(programs, 'questions/everyday/instance.js')
-  await using service = await Service.start('in-memory', [directory], { program: instance })
+  await using service = await Service.start('file-store', [directory], { program: instance })
   const bare = bareMiB().resident
   const largest = (mibOf: (pid: number) => number) => Math.max(...service.pids.map(mibOf)) - bare
   const atRest = largest(pid => memoryMiB(pid).resident)

@@ -37,11 +37,34 @@ export async function settle(
   const samples: (Sample & { readonly ms: number })[] = []
   for (;;) {
     samples.push({ ...(await sample()), ms: now() - begun })
-    const { before, last, compiling } = spansOf(samples, span)
-    const isSteady = Number.isFinite(last) && last >= before * (1 - GAIN_MAX)
-    const isSettled = samples.length >= 2 * span && isSteady && compiling <= COMPILING_MAX
+    const isSettled = hasSettled(samples, span)
     if (isSettled || now() - begun >= msMax) return { samples, isSettled }
   }
+}
+
+/**
+ * Repeats a round of all contestants until each has settled after `msMin`. Resolves with those that have.
+ * @param round resolves with the new samples of each
+ */
+export async function settleInTurns<Who>(
+  round: () => Promise<ReadonlyMap<Who, readonly Sample[]>>,
+  { span, msMin, msMax }: SettlingRule & { readonly msMin: number },
+  now = () => performance.now(),
+): Promise<Set<Who>> {
+  const begun = now()
+  const samples = new Map<Who, readonly Sample[]>()
+  const settled = new Set<Who>()
+  do {
+    for (const [who, added] of await round()) samples.set(who, [...(samples.get(who) ?? []), ...added])
+    if (now() - begun >= msMin) for (const [who, own] of samples) if (hasSettled(own, span)) settled.add(who)
+  } while (settled.size < samples.size && now() - begun < msMax)
+  return settled
+}
+
+function hasSettled(samples: readonly Sample[], span: number): boolean {
+  const { before, last, compiling } = spansOf(samples, span)
+  const isSteady = Number.isFinite(last) && last >= before * (1 - GAIN_MAX)
+  return samples.length >= 2 * span && isSteady && compiling <= COMPILING_MAX
 }
 
 /** The mean CPU time per operation in the last span and in the one before, and the compilers' share in the last. */

@@ -31,7 +31,7 @@ setTimeout(
   (minutes + 4) * 60_000,
 )
 
-const service = await Service.start('in-memory', [await temporaryFolder()])
+const service = await Service.start('file-store', [await temporaryFolder()])
 await service.askAll('work', 1)
 const bare = bareMiB().resident
 const began = monotonicMs()

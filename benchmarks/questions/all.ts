@@ -36,8 +36,8 @@ import { moreWrites, writes } from './writes.ts'
 export const questions: readonly (Question | FreshQuestion)[] = [
   members,
   confirmed,
-  everyday,
   roundTrip,
+  everyday,
   resident,
   smallHeap,
   transports,

@@ -1,4 +1,10 @@
-/** One load of reads and writes, given to all contestants in turn. The questions on calls are made of it. */
+/**
+ * One load of reads and writes, given to all contestants in turn. The questions on calls are made of it.
+ * - Values are JSON, and differ from write to write. `h2load` repeats one request over gRPC, so etcd gets one key and
+ *   one value on each server. etcd does not compress values, and keeps every revision.
+ * - The connections are spread over the servers, the followers first. So one call in flight goes to a follower.
+ * - The calls of `embedded` and `start` come from the leader's process, which saves the hops to and from a follower.
+ */
 import type { Contest } from '../contest.ts'
 import type { Contestant } from '../contestants.ts'
 import { leaderLast } from '../ensembles/ensemble.ts'

@@ -1,4 +1,7 @@
-/** Question: what does each transport cost? All peers are in this process and in memory, so only their links differ. */
+/**
+ * Question: what does each transport cost? All peers are in this process and in memory, so only their links differ.
+ * They share one thread, and a follower writes. So a rate shows the CPU time of all three. `tcp` has TLS.
+ */
 import { basename, join } from 'node:path'
 import { freePorts } from '../../lib/cli/bench/free-ports.ts'
 import { Peer, type Transport } from '../../lib/index.ts'

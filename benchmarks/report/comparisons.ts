@@ -9,7 +9,7 @@ import type { Figure } from '../question.ts'
 import { median } from '../statistics.ts'
 
 /** The first of these that has a figure stands for vivarium. */
-const OWN: readonly Contestant[] = ['vivarium', 'embedded', 'connect', 'in-memory', 'flags']
+const OWN: readonly Contestant[] = ['vivarium', 'serve', 'embedded', 'connect', 'file-store', 'postgres-store', 'flags']
 const PEERS: readonly Contestant[] = [
   'ZooKeeper',
   'etcd',

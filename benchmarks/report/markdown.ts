@@ -1,19 +1,26 @@
 /**
  * Fills the marked places of a Markdown page from reports. A place lies between `<!-- KIND: NAMES -->` and
  * `<!-- end -->`. A name is that of a question, or the `id` of a figure.
- * - `figures` is a table, with the peers that are ahead in bold. `cpu` has the CPU time per operation of those figures.
- * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
+ * - `figures` is a table, with the peers that are ahead in bold.
  * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
+ * - `network` has vivarium on disks and on PostgreSQL, ZooKeeper and etcd. A peer that is ahead of either is in bold.
  * - `run` names the command, the machine and the programs behind those figures.
  * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
+import type { Contestant } from '../contestants.ts'
 import type { Figure } from '../question.ts'
 import { type Row, rowsOf, shown } from './comparisons.ts'
 import type { Report } from './page.ts'
 import { type Column, cellsOf, figureText, IN_WORDS, UNSETTLED } from './table.ts'
 
-const PLACE = /^<!-- (figures|cpu|sizes|summary|run): (.*) -->\n[\s\S]*?^<!-- end -->$/gm
+const PLACE = /^<!-- (figures|summary|network|run): (.*) -->\n[\s\S]*?^<!-- end -->$/gm
 const COLUMNS = 120
+const NETWORK_HEADS = new Map<Contestant, string>([
+  ['disks', 'vivarium on disks'],
+  ['postgres-store', 'vivarium on PostgreSQL'],
+  ['ZooKeeper', 'ZooKeeper'],
+  ['etcd', 'etcd'],
+])
 const NOT_MEASURED = 'Not measured in this run.'
 
 /**
@@ -63,20 +70,13 @@ function joinedTables(earlier: readonly string[], later: readonly string[]): str
   const [laterHead, , ...laterRows] = cellsIn(later)
   const [head = laterHead!, , ...rows] = cellsIn(earlier)
   const added = laterRows.map(row => head.map(column => row[laterHead!.indexOf(column)] ?? '–'))
-  const lines = linesOf([head, ...new Map([...rows, ...added].map(row => [row[0], row])).values()])
-  return lines.some(line => line.includes('†')) ? [...lines, '', UNSETTLED] : lines
+  return withFootnote(linesOf([head, ...new Map([...rows, ...added].map(row => [row[0], row])).values()]))
 }
 
 const CONTENTS = {
   figures: (figures: readonly Figure[]) => table(figures),
-  cpu: (figures: readonly Figure[]) =>
-    table(
-      figures.flatMap(({ serverCpuMs: rounds, ...figure }) =>
-        rounds === undefined ? [] : { ...figure, rounds, unit: 'ms', better: 'lower' },
-      ),
-    ),
-  sizes: sizesTable,
   summary: summaryTable,
+  network: networkTable,
   run: (_: readonly Figure[], reports: readonly Report[]) => runsOf(reports),
 }
 
@@ -104,8 +104,7 @@ function table(figures: readonly Figure[], ratios?: Column): string[] {
   if (figures.length === 0) return [NOT_MEASURED]
   const cell = (figure: Figure, { ahead }: Row) =>
     ahead.includes(figure) ? `**${figureText(figure)}**` : figureText(figure)
-  const lines = linesOf(cellsOf(rowsOf(figures), cell, ratios))
-  return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
+  return withFootnote(linesOf(cellsOf(rowsOf(figures), cell, ratios)))
 }
 
 function summaryTable(figures: readonly Figure[]): string[] {
@@ -115,16 +114,24 @@ function summaryTable(figures: readonly Figure[]): string[] {
   )
 }
 
-function sizesTable(figures: readonly Figure[]): string[] {
-  const own = figures.filter(({ who, at }) => who === 'vivarium' && at !== undefined)
-  const curves = [...new Set(own.map(({ at }) => at!.curve))].map(curve => own.filter(({ at }) => at!.curve === curve))
-  if (curves.length === 0) return [NOT_MEASURED]
-  const rows = curves.map(points => {
-    const [first, last] = [points[0]!, points.at(-1)!]
-    const label = first.at!.curve.endsWith(first.unit) ? first.at!.curve : `${first.at!.curve} (${first.unit})`
-    return [label, ...points.map(figureText), (shown(last) / shown(first)).toFixed(1)]
+function networkTable(figures: readonly Figure[]): string[] {
+  const shownFigures = figures.filter(({ who }) => NETWORK_HEADS.has(who))
+  const rows = rowsOf(shownFigures).map(({ figures: all, peers }) => {
+    const own = all.filter(figure => !peers.includes(figure))
+    const isAhead = (peer: Figure) =>
+      own.some(each => (peer.better === 'higher' ? shown(peer) > shown(each) : shown(peer) < shown(each)))
+    const cells = [...NETWORK_HEADS.keys()].map(name => {
+      const figure = all.find(({ who }) => who === name)
+      if (figure === undefined) return '–'
+      return peers.includes(figure) && isAhead(figure) ? `**${figureText(figure)}**` : figureText(figure)
+    })
+    return [`${all[0]!.what} (${all[0]!.unit})`, ...cells]
   })
-  return linesOf([['', ...curves[0]!.map(({ at }) => `${at!.x} ${at!.axis}`), 'growth'], ...rows])
+  return withFootnote(linesOf([['', ...NETWORK_HEADS.values()], ...rows]))
+}
+
+function withFootnote(lines: string[]): string[] {
+  return lines.some(line => line.includes('†')) ? [...lines, '', UNSETTLED] : lines
 }
 
 function linesOf([head, ...rows]: readonly (readonly string[])[]): string[] {

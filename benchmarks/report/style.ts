@@ -4,7 +4,8 @@ import { CONTESTANTS, SHAPES } from '../contestants.ts'
 export const style = `
 :root { --connect: var(--vivarium); --node-zookeeper-client: #9a6fd0; --zookeeper-native: #b08a1e; --Redis: #d0506a;
   --start: #7aa82c; --minimal: var(--soft); --PostgreSQL: #9a6fd0;
-  --in-memory: var(--vivarium); --on-disks: var(--embedded); --bare: var(--soft); --former: #b08a1e;
+  --file-store: var(--vivarium); --disks: var(--embedded); --bare: var(--soft); --former: #b08a1e;
+  --serve: var(--vivarium); --postgres-store: var(--vivarium); --s3-store: var(--start);
   --ipc: var(--start); --memory: #b08a1e;
   ${SHAPES.map(shape => `--${shape}: var(--vivarium);`).join(' ')}
   --vivarium: #0a7f5a; --embedded: #3fb58a; --ZooKeeper: #c0562b; --etcd: #3b6fc9; --tcp: #2c8593 }

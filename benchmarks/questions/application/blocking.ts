@@ -1,6 +1,8 @@
 /**
  * Question: what do applications that block their event loops cost an ensemble?
  * The applications of all three members write and block. Those of `embedded` share their thread with the peer.
+ * - They block by sleeping. Computing would take the cores of the others, which have their own machines in production.
+ * - The members get no warm-up. The time in slow writes is a share of the round, as a mean of the three.
  */
 import { Contest } from '../../contest.ts'
 import type { Applications } from '../../ensembles/vivarium.ts'

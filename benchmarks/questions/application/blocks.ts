@@ -1,6 +1,7 @@
 /**
  * Question: how long does a checkpoint, a backup or a snapshot of a large tree block the event loop?
  * The ensemble has one voter and one observer, so that no process waits for a core. Each round has a new one.
+ * The figure is the longest gap between two runs of a 1 ms timer, with garbage collection. The backup is encrypted.
  */
 import { join } from 'node:path'
 import { Contest, type ContestOptions } from '../../contest.ts'

@@ -1,6 +1,7 @@
 /**
  * Question: how much later does an application answer over HTTP while its peer leads 1,000 writes a second?
  * All processes share the cores. A server without a peer, beside the same writes, shows what that alone costs.
+ * The requests come in an open loop, so a latency counts from the time at which its request was due.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

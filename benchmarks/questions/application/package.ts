@@ -1,4 +1,7 @@
-/** Question: how large is the installed package, alone and with its dependencies? */
+/**
+ * Question: how large is the installed package, alone and with its dependencies?
+ * The size is that of `npm pack`, unpacked.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,6 +1,9 @@
 /**
  * Question: what does a write now and then cost on servers that have just started, and what does doing nothing cost?
  * Each round has new servers. The contestants write in turn, through a follower. Then all rest at the same time.
+ * - The CPU time of a write includes the time between two writes.
+ * - The minimal ensemble shows what any ensemble in Node.js costs here, so the ratios of the writes are to it.
+ * - The writes of `start` come from the application of a follower.
  */
 import { setTimeout } from 'node:timers/promises'
 import { Contest, type ContestOptions } from '../../contest.ts'

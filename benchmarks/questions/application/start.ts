@@ -1,6 +1,8 @@
 /**
  * Question: what does a lone peer on disk add to the start of Node.js, up to its first write?
  * The lone peer of the contestant `start` has a thread, as a member of `start()` does.
+ * Each figure is the difference to a bare Node.js process just before it. The files are in the page cache.
+ * A member of `members` takes more memory, because it has a store, TLS links and the recipes.
  */
 import { inTurns } from '../../contest.ts'
 import type { Contestant } from '../../contestants.ts'

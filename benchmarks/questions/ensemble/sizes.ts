@@ -1,4 +1,11 @@
-/** Question: what do more voters or observers cost? It runs the command `vivarium bench`, as a user would. */
+/**
+ * Question: what do more voters or observers cost? It runs the command `vivarium bench`, as a user would.
+ * - All members make calls, and each round has new members.
+ * - The CPU time of a member includes its share of the load, and is divided by the calls of all members.
+ * - The figure of a follower or an observer is the mean of all members with that role.
+ * - The members share the cores, so the rates fall with their number. On separate machines, the leader's CPU time
+ *   limits the writes, and each member adds reads.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'

@@ -1,10 +1,11 @@
-/** Question: what the README says below its table. The calls are those of `members`, whose figures it does not repeat. */
-import type { Figure, FreshQuestion } from '../../question.ts'
-import { measure, withServices } from './everyday.ts'
+/** Question: other stores and single servers, on one host. The calls are those of `members`. */
+import type { FreshQuestion } from '../../question.ts'
+import { withServices } from './everyday.ts'
 import { killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.ts'
+import { warmServices } from './warm-services.ts'
 
 const TABLE = 'confirmed'
-const PLACES = ['far-store', 'sql-store', 'on-disks'] as const
+const PLACES = ['postgres-store', 's3-store', 'disks'] as const
 const SERVERS = ['PostgreSQL', 'Redis'] as const
 
 export const confirmed: FreshQuestion = {
@@ -14,10 +15,8 @@ export const confirmed: FreshQuestion = {
   askFresh: ({ former: _, ...options }) =>
     withServices([...PLACES, ...SERVERS], options, async services => {
       const servers = new Map([...services].filter(([who]) => SERVERS.some(server => server === who)))
-      const figures: Figure[] = []
-      for (const each of [writesInFlight, oneWrite]) figures.push(...(await measure(TABLE, each, services, options)))
-      for (const each of [read, lockNew, setting, killedHolder])
-        figures.push(...(await measure(TABLE, each, servers, options)))
-      return figures
+      const measure = await warmServices(TABLE, services, options)
+      const writes = await measure([oneWrite, writesInFlight])
+      return [...writes, ...(await measure([read, lockNew, setting, killedHolder], servers))]
     }),
 }

@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { freePorts } from '../../../lib/cli/bench/free-ports.ts'
 import { startBucket } from '../../../test/support/stores/bucket.ts'
 import { type ContestOptions, inTurns } from '../../contest.ts'
 import type { Contestant } from '../../contestants.ts'
@@ -17,7 +18,7 @@ import type { Figure, FreshQuestion } from '../../question.ts'
 import { settle } from '../../settling.ts'
 import { formerInstance } from './former.ts'
 import type { ProductName } from './instance.ts'
-import { type Measurement, measurements } from './measurements.ts'
+import { type Measurement, measurements, withRows } from './measurements.ts'
 import { Service } from './service.ts'
 
 export type ServiceName = ProductName | 'former'
@@ -25,19 +26,20 @@ export type ServiceName = ProductName | 'former'
 const FAR_STORE_MS = 30
 
 const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
-  'in-memory': 'writes wait for a store in a directory; a crash of any or all instances loses no write',
-  former: 'as in-memory, with the package of --former',
-  'far-store': `as in-memory, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
-  'sql-store': 'as in-memory, with the store in a PostgreSQL server of its own',
-  'on-disks': 'a crash of any or all instances loses no write',
-  bare: 'as in-memory, but a lock is only a create and a delete, without a wait queue or a fence',
+  'file-store': 'writes wait for a store in a directory; a crash of any or all instances loses no write',
+  former: 'as file-store, with the package of --former',
+  's3-store': `as file-store, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
+  'postgres-store': 'as file-store, with the store in a PostgreSQL server of its own',
+  disks: 'data directories and no store; a crash of any or all instances loses no write',
+  bare: 'as file-store, but a lock is only a create and a delete, without a wait queue or a fence',
   ZooKeeper: 'three more servers; a crash of any or all loses no write',
   etcd: 'three more servers; a crash of any or all loses no write',
   PostgreSQL: 'one more server; its crash stops all calls and frees every lock, while the holders still work',
   Redis: 'one more server, nothing on disk; its crash stops all calls, and loses every lock, setting and item',
 }
-const WITHOUT_QUEUE: readonly Contestant[] = ['bare', 'etcd', 'PostgreSQL']
+const WITHOUT_QUEUE: readonly Contestant[] = ['bare', 'ZooKeeper', 'etcd', 'PostgreSQL']
 const WITHOUT_SHARED_VALUE: readonly Contestant[] = ['former', 'bare']
+const WITHOUT_UPDATE: readonly Contestant[] = ['ZooKeeper']
 /** For the last contestant's work in the background. */
 const REST_MS = 200
 
@@ -57,25 +59,17 @@ interface Prepared {
 export const everyday: FreshQuestion = {
   name: 'everyday',
   title: 'How fast are reads, locks, settings and queues in three instances of a service?',
-  askFresh: options => measureServices('everyday', measurements, options),
-}
-
-/** @param table its name, with which the ids of its figures begin */
-export function measureServices(
-  table: string,
-  all: readonly Measurement[],
-  options: ContestOptions,
-): Promise<Figure[]> {
-  return withServices(
-    [...variants(options, 'on-disks', 'bare'), 'in-memory', 'etcd', 'PostgreSQL', 'Redis'],
-    options,
-    async services => {
-      const figures: Figure[] = []
-      const chosen = all.filter(({ rows }) => rows.some(([id]) => options.rows?.includes(id) ?? true))
-      for (const each of chosen) figures.push(...(await measure(table, each, services, options)))
-      return figures
-    },
-  )
+  askFresh: options =>
+    withServices(
+      [...variants(options, 'disks', 'bare'), 'file-store', 'etcd', 'PostgreSQL', 'Redis'],
+      options,
+      async services => {
+        const figures: Figure[] = []
+        for (const each of withRows(measurements, options.rows))
+          figures.push(...(await measure('everyday', each, services, options)))
+        return figures
+      },
+    ),
 }
 
 /** Only `--full` measures these. */
@@ -93,19 +87,21 @@ export async function withServices(
   const { progress, lineUp } = options
   progress('starting the services')
   const folder = await temporaryFolder()
-  const own = (['in-memory', 'on-disks', 'bare'] as const)
+  const own = (['file-store', 'bare'] as const)
     .filter(name => names.includes(name))
     .map((name): Prepared => ({ name, places: [join(folder, name)], programs: [vivariumProgram()] }))
-  if (names.includes('far-store')) {
+  if (names.includes('disks'))
+    own.push({ name: 'disks', places: await onDisks(join(folder, 'disks')), programs: [vivariumProgram()] })
+  if (names.includes('s3-store')) {
     const bucket = await startBucket({ delayMs: FAR_STORE_MS })
     const stop = async () => bucket[Symbol.dispose]()
-    own.push({ name: 'far-store', places: ['s3://bucket/benchmark'], programs: [vivariumProgram()], stop })
+    own.push({ name: 's3-store', places: ['s3://bucket/benchmark'], programs: [vivariumProgram()], stop })
   }
-  const database = names.includes('sql-store') ? await startPostgres() : undefined
+  const database = names.includes('postgres-store') ? await startPostgres() : undefined
   if (typeof database === 'string') lineUp?.absent.add(`PostgreSQL is ${database}`)
   else if (database !== undefined) {
     const programs = [vivariumProgram(), database.program]
-    own.push({ name: 'sql-store', places: [database.url], programs, stop: database[Symbol.asyncDispose] })
+    own.push({ name: 'postgres-store', places: [database.url], programs, stop: database[Symbol.asyncDispose] })
   }
   if (options.former !== undefined) {
     const place = join(folder, 'former')
@@ -120,13 +116,22 @@ export async function withServices(
   const services = new Map<ServiceName, Service>()
   try {
     for (const { name, places, instance: program, servers } of products)
-      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, { program, servers }))
+      services.set(name, await Service.start(name === 'former' ? 'file-store' : name, places, { program, servers }))
     return await ask(services, who => products.find(({ name }) => name === who)?.pids?.() ?? [])
   } finally {
     for (const service of services.values()) await service[Symbol.asyncDispose]()
     for (const product of products) await product.stop?.()
     await removeFolder(folder)
   }
+}
+
+/** The variables of three members without a store. */
+async function onDisks(folder: string): Promise<string[]> {
+  const ports = await freePorts(3)
+  const VIVARIUM_JOIN = ports.map(port => `127.0.0.1:${port}`).join(',')
+  return ports.map(port =>
+    JSON.stringify({ VIVARIUM_JOIN, VIVARIUM_PEER_PORT: `${port}`, VIVARIUM_DATA_DIR: join(folder, `${port}`) }),
+  )
 }
 
 /** Each resolves with the reason if its product is left out. */
@@ -167,15 +172,17 @@ async function startPeers(names: readonly string[], folder: string, options: Con
   return peers
 }
 
+/** @param table its name, with which the ids of its figures begin */
 export async function measure(
   table: string,
-  { rows, once, warmSpan, warmRate, needsQueue, needsSharedValue, run }: Measurement,
+  { rows, once, warmSpan, warmRate, needsQueue, needsSharedValue, needsUpdate, run }: Measurement,
   services: ReadonlyMap<Contestant, Service>,
   { ms, rounds, settleMs, progress, elections }: ContestOptions,
 ): Promise<Figure[]> {
   const able = [...services]
     .filter(([who]) => !needsQueue || !WITHOUT_QUEUE.includes(who))
     .filter(([who]) => !needsSharedValue || !WITHOUT_SHARED_VALUE.includes(who))
+    .filter(([who]) => !needsUpdate || !WITHOUT_UPDATE.includes(who))
   const turns = <T>(work: (service: Service) => Promise<T>) => {
     const turnOf = (service: Service) => (step: string) =>
       elections.during(step, services, () => pause(REST_MS).then(() => work(service)))

@@ -1,4 +1,4 @@
-/** The measurements of a service. Single calls come from the second instance, which does not lead. */
+/** The measurements of a service. Single calls come from an instance whose member or server is a follower. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../ensembles/ensemble.ts'
 import { monotonicMs } from '../../machine.ts'
@@ -17,6 +17,7 @@ export interface Measurement {
   warmRate?(service: Service, ms: number): Promise<number>
   readonly needsQueue?: true
   readonly needsSharedValue?: true
+  readonly needsUpdate?: true
   /** Resolves with a value for each row, or NaN if the product has none. */
   run(service: Service, ms: number): Promise<number[]>
 }
@@ -38,28 +39,49 @@ const sum = (values: readonly number[]) => values.reduce((total, each) => total 
 
 export const oneWrite: Measurement = {
   rows: [['write', 'a write of 100 B', 'ms']],
-  run: async (service, ms) => [(await service.ask(1, 'writes', { ms: ms / 2 })).medianMs],
+  run: async (service, ms) => [(await service.askFollower('writes', { ms: ms / 2 })).medianMs],
 }
 
 export const writesInFlight: Measurement = {
   rows: [['write-rate', `writes of 100 B, 3 × ${IN_FLIGHT} in flight`, '/s']],
-  warmSpan: 2,
   run: async (service, ms) => [(await callsInAll(service, 'writes', ms)).perSecond],
 }
 
 export const read: Measurement = {
   rows: [['read', 'a read of a value', 'ms']],
-  run: async (service, ms) => [(await service.ask(1, 'reads', { ms: ms / 2 })).medianMs],
+  run: async (service, ms) => [(await service.askFollower('reads', { ms: ms / 2 })).medianMs],
 }
 
 export const lockNew: Measurement = {
   rows: [['lock-new', 'take and release a lock that was never used before', 'ms']],
-  run: async (service, ms) => [(await service.ask(1, 'locks', { ms: ms / 2 })).medianMs],
+  run: async (service, ms) => [(await service.askFollower('locks', { ms: ms / 2 })).medianMs],
 }
 
 export const setting: Measurement = {
   rows: [['setting', 'a changed setting reaches all instances', 'ms']],
   run: settingMs,
+}
+
+export const lockContended: Measurement = {
+  rows: [
+    ['lock-contended', 'three instances compete for one lock', '/s'],
+    ['lock-contended-wait', 'three instances compete for one lock: longest wait', 'ms'],
+  ],
+  warmSpan: 3,
+  async run(service, ms) {
+    const { perSecond, longestMs } = await locksInAll(service, ms, 1, 'shared')
+    return [perSecond, longestMs]
+  },
+}
+
+export const queueItem: Measurement = {
+  rows: [['queue-item', 'an item reaches an idle worker', 'ms']],
+  needsQueue: true,
+  async run(service, ms) {
+    await service.askAll('work', IN_FLIGHT)
+    const { calls } = await service.askFollower('puts', { ms: ms / 2, pauseMs: PAUSE_MS })
+    return [median((await arrivals(service, calls)).map(({ sentAt, at }) => at - sentAt))]
+  },
 }
 
 export const killedHolder: Measurement = {
@@ -73,7 +95,7 @@ export const measurements: readonly Measurement[] = [
   {
     rows: [['lock-cold', `take and release a lock every ${PAUSE_MS} ms, cold`, 'ms']],
     once: true,
-    run: async (service, ms) => [(await service.ask(1, 'locks', { ms, pauseMs: PAUSE_MS })).medianMs],
+    run: async (service, ms) => [(await service.askFollower('locks', { ms, pauseMs: PAUSE_MS })).medianMs],
   },
   {
     rows: [['lock-rate-cold', `locks, each with a new name, 3 × ${IN_FLIGHT} in flight, cold`, '/s']],
@@ -88,19 +110,9 @@ export const measurements: readonly Measurement[] = [
   lockNew,
   {
     rows: [['lock-same', 'take and release the same lock again', 'ms']],
-    run: async (service, ms) => [(await service.ask(1, 'locks', { ms: ms / 2 }, 'report')).medianMs],
+    run: async (service, ms) => [(await service.askFollower('locks', { ms: ms / 2 }, 'report')).medianMs],
   },
-  {
-    rows: [
-      ['lock-contended', 'three instances compete for one lock', '/s'],
-      ['lock-contended-wait', 'three instances compete for one lock: longest wait', 'ms'],
-    ],
-    warmSpan: 3,
-    async run(service, ms) {
-      const { perSecond, longestMs } = await locksInAll(service, ms, 1, 'shared')
-      return [perSecond, longestMs]
-    },
-  },
+  lockContended,
   read,
   {
     rows: [
@@ -108,10 +120,10 @@ export const measurements: readonly Measurement[] = [
     ],
     warmSpan: 4,
     async warmRate(service, ms) {
-      await service.ask(1, 'reads', { ms: ms / 5 })
+      await service.askFollower('reads', { ms: ms / 5 })
       return (await locksInAll(service, ms)).perSecond
     },
-    run: async (service, ms) => [await service.ask(1, 'readsBesideLocks', ms, READS_PER_SECOND, LOCKS_PER_SECOND)],
+    run: async (service, ms) => [await service.askFollower('readsBesideLocks', ms, READS_PER_SECOND, LOCKS_PER_SECOND)],
   },
   setting,
   {
@@ -120,19 +132,11 @@ export const measurements: readonly Measurement[] = [
     needsQueue: true,
     run: itemsPerSecond,
   },
-  {
-    rows: [['queue-item', 'an item reaches an idle worker', 'ms']],
-    needsQueue: true,
-    async run(service, ms) {
-      await service.askAll('work', IN_FLIGHT)
-      const { calls } = await service.ask(1, 'puts', { ms: ms / 2, pauseMs: PAUSE_MS })
-      return [median((await arrivals(service, calls)).map(({ sentAt, at }) => at - sentAt))]
-    },
-  },
+  queueItem,
   {
     rows: [['read-shared', "a read of a shared value, from the instance's copy", 'µs']],
     needsSharedValue: true,
-    run: async (service, ms) => [(await service.ask(1, 'sharedReads', { ms: ms / 4 }, 1000)).medianMs],
+    run: async (service, ms) => [(await service.askFollower('sharedReads', { ms: ms / 4 }, 1000)).medianMs],
   },
   {
     rows: [
@@ -158,7 +162,7 @@ export const updates: Measurement = {
     ['updates', 'updates of one shared key, by all instances', '/s'],
     ['updates-slowest', 'updates of one shared key, by the slowest instance', '/s'],
   ],
-  warmSpan: 2,
+  needsUpdate: true,
   async run(service, ms) {
     const all = await service.askAll('updates', { ms })
     const perSecond = all.map(({ calls }) => (1000 * calls) / Math.max(...all.map(each => each.tookMs)))
@@ -167,7 +171,12 @@ export const updates: Measurement = {
 }
 
 /** The names that `--rows` takes. */
-export const ROWS = [...measurements, updates].flatMap(({ rows }) => rows.map(([id]) => id))
+export const ROWS = [...measurements, oneWrite, writesInFlight, updates].flatMap(({ rows }) => rows.map(([id]) => id))
+
+/** @param ids those of `--rows` */
+export function withRows(all: readonly Measurement[], ids: readonly string[] | undefined): Measurement[] {
+  return all.filter(({ rows }) => rows.some(([id]) => ids?.includes(id) ?? true))
+}
 
 export async function locksInAll(service: Service, ms: number, inFlight = IN_FLIGHT, name?: string) {
   return totalOf(await service.askAll('locks', { ms, inFlight }, name))
@@ -181,6 +190,7 @@ export async function callsInAll(service: Service, step: 'reads' | 'locks' | 'wr
 function totalOf(all: readonly Record<'calls' | 'tookMs' | 'longestMs' | 'cpuMs', number>[]) {
   const calls = sum(all.map(each => each.calls))
   return {
+    calls,
     perSecond: (1000 * calls) / Math.max(...all.map(each => each.tookMs)),
     longestMs: Math.max(...all.map(each => each.longestMs)),
     cpuMs: sum(all.map(each => each.cpuMs)) / calls,
@@ -204,8 +214,9 @@ async function updatesPerSecond(service: Service, ms: number, kind: UpdateKind):
 /** One change at a time, because a listener may skip a value that is already outdated. */
 async function settingMs(service: Service, ms: number): Promise<number[]> {
   const times: number[] = []
+  const [follower] = (await service.roles()).followers
   for (const end = monotonicMs() + ms / 2; monotonicMs() < end;) {
-    await service.ask(1, 'sets', { ms, callsMax: 1, pauseMs: PAUSE_MS })
+    await service.ask(follower, 'sets', { ms, callsMax: 1, pauseMs: PAUSE_MS })
     times.push(Math.max(...(await arrivals(service, 3)).map(({ sentAt, at }) => at - sentAt)))
   }
   return [median(times)]

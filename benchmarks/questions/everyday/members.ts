@@ -1,17 +1,16 @@
 /**
- * Question: the README's table. Three members of `start()` with a file store stand beside three servers of ZooKeeper and
- * three of etcd. Three instances of a service call each of them, with the same steps.
+ * Question: the README's first table. Three members of `start()` with a file store stand beside three servers of
+ * ZooKeeper and three of etcd. Three instances of a service call each of them, with the same steps.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type ContestOptions, inTurns, JVM_COMPILERS } from '../../contest.ts'
+import { type ContestOptions, inTurns } from '../../contest.ts'
 import type { Contestant } from '../../contestants.ts'
-import { threadClock } from '../../machine.ts'
 import type { Figure, FreshQuestion } from '../../question.ts'
-import { type Sample, type Settling, settle } from '../../settling.ts'
-import { measure, withServices } from './everyday.ts'
-import { callsInAll, killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.ts'
+import { withServices } from './everyday.ts'
+import { killedHolder, lockNew, oneWrite, read, setting, writesInFlight } from './measurements.ts'
 import { memoryFigures, REST_MS } from './resident.ts'
 import type { Service } from './service.ts'
+import { warmServices } from './warm-services.ts'
 
 const TABLE = 'members'
 /** A multiple of the heartbeat interval of each product, so the kill meets that interval anywhere. */
@@ -24,38 +23,18 @@ export const members: FreshQuestion = {
   title: 'How do three members of start() compare with three servers of ZooKeeper and of etcd?',
   byDefault: true,
   askFresh: options =>
-    withServices(['in-memory', 'ZooKeeper', 'etcd'], options, async (services, serverPids) => {
+    withServices(['file-store', 'ZooKeeper', 'etcd'], options, async (services, serverPids) => {
       options.progress('memory at rest')
       await pause(REST_MS)
       const memory = [...services].flatMap(([who, { pids }]) =>
         memoryFigures({ table: TABLE, id: `${TABLE}-rest`, when: 'at rest', who }, pids, serverPids(who)),
       )
-      const settlings = await warmUp(services, options)
-      const speeds: Figure[] = []
-      const { warmSpan: _, ...warmWrites } = writesInFlight
-      for (const each of [oneWrite, warmWrites, read, lockNew, setting])
-        speeds.push(...(await measure(TABLE, each, services, options)))
+      const measure = await warmServices(TABLE, services, options)
+      const speeds = await measure([oneWrite, writesInFlight, read, setting, lockNew])
       const holder = await killedHolders(services, options)
       const leader = await killedLeaders(services, options)
-      const marked = speeds.map(each => (settlings.get(each.who)![0]!.isSettled ? each : { ...each, isSettled: false }))
-      return [...marked, ...leader, ...holder, ...memory]
+      return [...speeds, ...leader, ...holder, ...memory]
     }),
-}
-
-/** A JVM needs far more calls to reach its speed than the warm-up of one row has. */
-function warmUp(services: Services, options: ContestOptions): Promise<Map<Contestant, Settling[]>> {
-  const { ms, settleMs, progress, elections } = options
-  const sample = async (service: Service): Promise<Sample> => {
-    const pids = service.servers?.pids() ?? service.pids
-    const [all, compilers] = [threadClock(pids), threadClock(pids, JVM_COMPILERS)]
-    await callsInAll(service, 'reads', ms / 6)
-    await callsInAll(service, 'locks', ms / 3)
-    const { perSecond } = await callsInAll(service, 'writes', ms / 2)
-    return { perSecond, serverCpuMs: 1000 / perSecond, compiling: compilers() / all() }
-  }
-  const turn = (service: Service) => (step: string) =>
-    elections.during(step, services, () => settle(() => sample(service), { span: 3, msMax: settleMs }))
-  return inTurns({ progress, rounds: 1 }, 'warm-up', new Map([...services].map(([who, each]) => [who, turn(each)])))
 }
 
 /** A trial mostly waits, so those of all products share that time. */

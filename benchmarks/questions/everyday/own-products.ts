@@ -1,4 +1,4 @@
-/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store. */
+/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store or data directories. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
@@ -8,11 +8,10 @@ import { Lock, Queue } from '../../../lib/recipes/index.ts'
 import { type Listener, type OpenProduct, type Product, RETRY_MS } from './product.ts'
 
 export const ownProducts = {
-  'in-memory': (folder, changed) => withRecipes(inFolder(folder), changed),
-  'far-store': onServer,
-  'sql-store': onServer,
-  'on-disks': (folder, changed) =>
-    withRecipes({ ...inFolder(folder), VIVARIUM_DATA_DIR: join(folder, `data-${process.pid}`) }, changed),
+  'file-store': (folder, changed) => withRecipes(inFolder(folder), changed),
+  's3-store': onServer,
+  'postgres-store': onServer,
+  disks: (variables, changed) => withRecipes(JSON.parse(variables), changed),
   bare,
 } satisfies Record<string, OpenProduct>
 

@@ -37,7 +37,7 @@ export interface Shared {
 
 export type Listener = (value: number) => void
 
-/** @param place the address of its server, or the folder of its store */
+/** @param place the address of its server, the folder or URL of its store, or the variables of `disks` as JSON */
 export type OpenProduct = (place: string, changed: Listener) => Promise<Product>
 
 /** For locks without a wait queue. It is the default of redis-semaphore. */

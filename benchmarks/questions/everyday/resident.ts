@@ -25,7 +25,7 @@ export const resident: FreshQuestion = {
   title: 'How much resident memory does an instance need, at rest and under a steady load?',
   askFresh: options =>
     withServices(
-      ['in-memory', ...variants(options, 'on-disks'), 'etcd', 'Redis'],
+      ['file-store', ...variants(options, 'disks'), 'etcd', 'Redis'],
       options,
       async (services, serverPids) => {
         const figures: Figure[] = []

@@ -1,4 +1,4 @@
-/** Three instances of a service that uses one product. With vivarium, the first one leads until a fault. */
+/** Three instances of a service that uses one product. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'
 import { type Ensemble, ended, eventually } from '../../ensembles/ensemble.ts'
@@ -41,7 +41,10 @@ export class Service implements AsyncDisposable {
    */
   static async start(product: ProductName, places: readonly string[], launch: Launch = {}): Promise<Service> {
     const service = new Service(product, places, launch)
-    for (let index = 0; index < INSTANCES; index++) await service.#start(index)
+    const all = Array.from({ length: INSTANCES }, (_, instance) => instance)
+    // Without a store, the first start waits for all voters.
+    if (product === 'disks') await Promise.all(all.map(instance => service.#start(instance)))
+    else for (const instance of all) await service.#start(instance)
     await service.untilComplete()
     return service
   }
@@ -104,6 +107,10 @@ export class Service implements AsyncDisposable {
     const child = this.#children[instance]!
     child.send([step, ...given])
     return nextResult(child)
+  }
+
+  async askFollower<Step extends keyof Steps>(step: Step, ...given: Parameters<Steps[Step]>): Promise<Result<Step>> {
+    return await this.ask((await this.roles()).followers[0], step, ...given)
   }
 
   askAll<Step extends keyof Steps>(step: Step, ...given: Parameters<Steps[Step]>): Promise<Result<Step>[]> {

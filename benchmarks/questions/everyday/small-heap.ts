@@ -1,4 +1,7 @@
-/** Question: what do V8's flags for a small heap save and cost? Each round has new processes, and the load of `rss`. */
+/**
+ * Question: what do V8's flags for a small heap save and cost? Each round has new processes, and the load of `rss`.
+ * No process has a memory limit. The memory is that of the largest instance, beyond an empty Node.js process.
+ */
 import { type ContestOptions, inTurns } from '../../contest.ts'
 import { vivariumProgram } from '../../ensembles/vivarium.ts'
 import { bareMiB, cpuMs, type Memory, peaksDuring } from '../../machine.ts'
@@ -38,7 +41,7 @@ export const smallHeap: FreshQuestion = {
 async function measure(who: Name, step: string, options: ContestOptions): Promise<Memory & { cpuMs: number }> {
   const folder = await temporaryFolder()
   try {
-    await using service = await Service.start('in-memory', [folder], { flags: FLAGS[who] })
+    await using service = await Service.start('file-store', [folder], { flags: FLAGS[who] })
     const [bare, load, cpuBefore] = [bareMiB(), loadOf(options), cpuMs(service.pids)]
     const work = () => options.elections.during(step, new Map([[who, service]]), () => steadyLoad(service, load))
     const peaks = [...(await peaksDuring(service.pids, work)).values()]

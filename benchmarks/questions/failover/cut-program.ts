@@ -19,7 +19,7 @@ export type CutMessage =
   | { readonly kind: 'progress' | 'election'; readonly text: string }
   | { readonly kind: 'trials'; readonly trials: Trials }
 
-const PRODUCTS: readonly Contestant[] = ['vivarium', 'ZooKeeper', 'etcd']
+const PRODUCTS: readonly Contestant[] = ['serve', 'ZooKeeper', 'etcd']
 const memberOf = (who: Contestant, server: number) => PRODUCTS.indexOf(who) * THREE_VOTERS.voters + server + 1
 const send = (message: CutMessage) => new Promise(resolve => process.send!(message, resolve))
 

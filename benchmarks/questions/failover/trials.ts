@@ -33,7 +33,7 @@ export async function runTrials(contest: Contest, what: string, fault: Fault): P
   for (const [who, ensemble] of contest.ensembles) {
     turns.set(who, async () => {
       const trials: Trial[] = []
-      while (trials.length < (who === 'vivarium' ? own : others)) {
+      while (trials.length < (who === 'serve' ? own : others)) {
         const trial = await runTrial(contest, who, ensemble, fault)
         if (trial !== undefined) trials.push(trial)
       }

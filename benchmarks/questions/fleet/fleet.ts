@@ -1,4 +1,11 @@
-/** Question: what does it cost to start a fleet, and to roll it? Each size and round has a process of its own. */
+/**
+ * Question: what does it cost to start a fleet, and to roll it? Each size and round has a process of its own.
+ * - All members share that process, so the start of Node.js is not counted. rollouts.ts has the phases.
+ * - Over TCP, a hundred members saturate their one thread, so answers are late and cause further dials.
+ * - On virtual time, the CPU time includes the simulation, and no sockets, TLS, LevelDB or periodic health check.
+ * - Observers link only to the three voters, so the links grow with the fleet. Some CPU time grows with its square,
+ *   because each change of the list has the whole list, and every member applies it.
+ */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { extname, join } from 'node:path'

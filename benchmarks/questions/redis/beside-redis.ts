@@ -1,4 +1,9 @@
-/** Measures a load of three application processes: on the peers inside them, and on one server of Redis. */
+/**
+ * Measures a load of three application processes: on the peers inside them, and on one server of Redis.
+ * - vivarium answers when the disks of a majority have a message, or the part of a limit that a process has reserved.
+ * - Redis runs in its fastest form: no replica, no disk, and a client that pipelines concurrent calls.
+ * - `3 × 64 in flight` means 64 calls in each of three processes. A single caller is a follower.
+ */
 import type { Contest } from '../../contest.ts'
 import type { Contestant } from '../../contestants.ts'
 import { type Redis, startRedis, whyNoRedis } from '../../ensembles/redis.ts'

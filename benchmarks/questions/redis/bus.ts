@@ -1,6 +1,8 @@
 /**
  * Question: how fast are messages, counts and Socket.IO between three processes, where nothing goes to a disk?
  * The log is idle meanwhile, so the question needs no warm ensemble.
+ * - The bus uses TLS, and Redis does not. load/embedded/broadcasts.ts says how messages in flight are counted.
+ * - Each server of Socket.IO has one client in its own process, on a WebSocket. The rate is that of the slowest client.
  */
 import { Contest } from '../../contest.ts'
 import { whyNoRedis } from '../../ensembles/redis.ts'

@@ -1,4 +1,9 @@
-/** Question: how many decisions a second does a rate limit of three processes make, and how long does one take? */
+/**
+ * Question: how many decisions a second does a rate limit of three processes make, and how long does one take?
+ * - A `RateLimiter` holds in any window. rate-limiter-flexible has fixed windows, and caches refused keys.
+ * - Each decision follows a turn of the event loop, as a request does. Its latency includes that turn.
+ * - With `new keys`, every decision is a write. That is the worst case of a durable `RateLimiter`.
+ */
 import type { Contest } from '../../contest.ts'
 import { whyNoRedis } from '../../ensembles/redis.ts'
 import type { Decisions } from '../../load/embedded/topics-and-limits.ts'

@@ -1,6 +1,7 @@
 /**
  * Question: how many messages a second reach the subscribers in three processes, and how soon?
  * The rate is that of the slowest subscriber. The latency runs from the call of `publish` to a subscriber.
+ * A subscriber that was away gets the backlog of a `Topic`, or a notice of the gap. Redis loses the messages silently.
  */
 import { whyNoRedis } from '../../ensembles/redis.ts'
 import type { Question } from '../../question.ts'

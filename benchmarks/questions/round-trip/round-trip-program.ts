@@ -1,5 +1,5 @@
 /**
- * Runs `everyday` where 127.0.0.1 is a round trip of 2 ms away. Started by round-trip.ts, inside namespaces that end
+ * Measures services where 127.0.0.1 is a round trip of 2 ms away. Started by round-trip.ts, inside namespaces that end
  * with this process. All packets pass through a TUN device and delay-line.c, so the kernel needs no netem.
  */
 import { execFileSync, spawn } from 'node:child_process'
@@ -14,8 +14,19 @@ import { Elections } from '../../elections.ts'
 import type { Figure } from '../../question.ts'
 import { ROOT } from '../../root.ts'
 import { median } from '../../statistics.ts'
-import { measureServices } from '../everyday/everyday.ts'
-import { measurements, updates } from '../everyday/measurements.ts'
+import { withServices } from '../everyday/everyday.ts'
+import {
+  lockContended,
+  lockNew,
+  oneWrite,
+  queueItem,
+  read,
+  setting,
+  updates,
+  withRows,
+  writesInFlight,
+} from '../everyday/measurements.ts'
+import { warmServices } from '../everyday/warm-services.ts'
 
 export type RoundTripJob = Omit<ContestOptions, 'progress' | 'elections' | 'lineUp'>
 
@@ -26,6 +37,8 @@ export type RoundTripMessage =
 const ROUND_TRIP_MS = 2
 const DEVICE = 'delayed'
 const PINGS = 200
+const PRODUCTS = ['postgres-store', 'disks', 'ZooKeeper', 'etcd', 'PostgreSQL', 'Redis'] as const
+const MEASUREMENTS = [oneWrite, writesInFlight, read, setting, updates, lockContended, queueItem, lockNew]
 
 const send = (message: RoundTripMessage) => new Promise(resolve => process.send!(message, resolve))
 
@@ -44,15 +57,14 @@ const options: ContestOptions = {
   elections: new Elections(text => send({ kind: 'election', text })),
   lineUp,
 }
-// The cold rows and that of the killed holder do not depend on the network.
-const figures = await measureServices('round-trip', [...measurements.filter(({ once }) => !once), updates], options)
+const figures = await withServices(PRODUCTS, options, async services => {
+  const measure = await warmServices('round-trip', services, options)
+  return measure(withRows(MEASUREMENTS, options.rows))
+})
 for (const kind of ['programs', 'absent', 'notes'] as const) for (const text of lineUp[kind]) await send({ kind, text })
 await send({
   kind: 'figures',
-  figures: figures.map(figure => ({
-    ...figure,
-    what: `${figure.what}, with a network round trip of ${ROUND_TRIP_MS} ms`,
-  })),
+  figures: figures.map(figure => ({ ...figure, what: `${figure.what}, at ${ROUND_TRIP_MS} ms` })),
 })
 process.exit()
 

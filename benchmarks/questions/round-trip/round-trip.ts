@@ -1,6 +1,6 @@
 /**
- * Question: how fast is `everyday` between machines? On one host a message costs almost nothing, which favours a product
- * with little work for each call. Here every packet between the processes of every product is delayed.
+ * Question: the README's second table. On one host a message costs almost nothing, which favours a product with little
+ * work for each call. Here every packet between the processes of every product is delayed.
  */
 import { fork, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,9 +16,10 @@ const PROGRAM = join(import.meta.dirname, 'round-trip-program.js')
 
 export const roundTrip: FreshQuestion = {
   name: 'round-trip',
-  title: 'How fast are reads, locks, settings, updates and queues at a round trip of 2 ms?',
+  title: 'How fast are writes, reads, settings, locks and queues at a round trip of 2 ms?',
+  byDefault: true,
   absent: () => [whyNot()].flatMap(why => (why === undefined ? [] : `the round trip of 2 ms is left out: ${why}`)),
-  async askFresh({ progress, elections, lineUp, ...options }) {
+  async askFresh({ progress, elections, lineUp, former: _, ...options }) {
     if (whyNot() !== undefined) return []
     // The program cannot remove its data when it is killed. PostgreSQL's user must be able to pass through.
     const folder = await temporaryFolder()

@@ -37,7 +37,7 @@ describe("V8's flag of `vivarium serve` in a benchmark", function () {
   }
 
   it('is set in the servers, and not in the embedded peers beside them', async () => {
-    expect(await flagsWith('beside')).to.deep.equal({ vivarium: true, embedded: false })
+    expect(await flagsWith('beside')).to.deep.equal({ serve: true, embedded: false })
   })
 
   it('is not set if the peers stand for those of an application', async () => {

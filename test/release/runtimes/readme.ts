@@ -118,7 +118,7 @@ describe('the programs of the README', function () {
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
       it('the counter shares its count with Node.js', async () => {
-        write(folder, { 'main.mjs': programsOf(textOf('README.md'))[1]!.text })
+        write(folder, { 'main.mjs': programsOf(textOf('README.md'))[0]!.text })
         started.push(new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder }))
         await started[0]!.line(/^count: 2$/)
         started.push(new RunningProgram(process.execPath, ['main.mjs'], { cwd: folder }))

@@ -14,7 +14,7 @@ const refusal = (...args: string[]): string => {
 
 describe('arguments of the benchmarks', () => {
   it('have defaults', () => {
-    expect(parseArguments([], known)).to.include({ seconds: 1.5, rounds: 3, full: false, inFlight: undefined })
+    expect(parseArguments([], known)).to.include({ seconds: 1.5, rounds: 7, full: false, inFlight: undefined })
   })
 
   it('take names, numbers and a list of calls in flight', () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import type { Figure } from '../../../benchmarks/question.ts'
+import { lockNew, oneWrite, writesInFlight } from '../../../benchmarks/questions/everyday/measurements.ts'
 import { rowsOf } from '../../../benchmarks/report/comparisons.ts'
 import { filledPage } from '../../../benchmarks/report/markdown.ts'
 import type { Report } from '../../../benchmarks/report/page.ts'
@@ -76,7 +77,7 @@ describe('a page with places for figures', () => {
 
   it('says in a summary which way each ratio goes, and claims no lead that a round lacks', () => {
     const words = (rounds: number[], more: Partial<Figure> = {}) => {
-      const both = reportOf(figure('in-memory', rounds, more), figure('etcd', [100], more))
+      const both = reportOf(figure('file-store', rounds, more), figure('etcd', [100], more))
       return /([^|]*)\|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
     }
     const memory = { better: 'lower', unit: 'MiB' } as const
@@ -138,6 +139,12 @@ describe('a page with places for figures', () => {
     expect(table!.match(/^\| \w/gm)).to.have.length(8)
   })
 
+  it('has three rows at a round trip of 2 ms in the README, all of one question', () => {
+    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
+    const [, names] = /^<!-- network: (.*) -->$/m.exec(readme)!
+    expect(names!.split(' ')).to.eql([lockNew, oneWrite, writesInFlight].map(({ rows }) => `round-trip-${rows[0]![0]}`))
+  })
+
   it('keeps a program that the tests of the manual run', () => {
     const program = '<!-- run -->\nawait start()\n'
     expect(filledPage(program + page, [report])).to.equal(program + filledPage(page, [report]))
@@ -149,17 +156,15 @@ describe('a page with places for figures', () => {
     expect(filledPage(page, [report, later('vivarium')])).to.include('| 20 | **40** |')
   })
 
-  it('gets a column for each size, and the growth', () => {
-    const at = (x: number, value: number) =>
-      figure('vivarium', [value], {
-        ...LESS,
-        id: `${x}`,
-        question: 'fleet',
-        at: { curve: 'start', axis: 'members', x },
-      })
-    expect(filledPage('<!-- sizes: fleet -->\n<!-- end -->', [reportOf(at(10, 40), at(100, 500))])).to.include(
-      '| | 10 members | 100 members | growth |\n| --- | --- | --- | --- |\n| start (ms) | 40 | 500 | 12.5 |',
-    )
+  it('has the four columns of the network, and in bold a peer that is ahead of either of vivarium', () => {
+    const rates = { Redis: 90, etcd: 5, ZooKeeper: 20, 'postgres-store': 10, disks: 30 }
+    const filled = (more: Partial<Figure>) => {
+      const all = Object.entries(rates).map(([who, rate]) => figure(who as Figure['who'], [rate], more))
+      return filledPage('<!-- network: set -->\n<!-- end -->', [reportOf(...all)])
+    }
+    expect(filled({})).to.include('| | vivarium on disks | vivarium on PostgreSQL | ZooKeeper | etcd |\n')
+    expect(filled({})).to.include('| set of 100 bytes (/s) | 30 | 10 | **20** | 5 |\n')
+    expect(filled(LESS)).to.include('| set of 100 bytes (ms) | 30 | 10 | **20** | **5** |\n')
   })
 
   it('wraps the programs of a run within 120 columns', () => {
@@ -182,7 +187,7 @@ describe('a page with places for figures', () => {
 
   it('has one column for vivarium in a summary, and not its best figure', () => {
     const lock = (who: Figure['who'], value: number) => figure(who, [value], { id: 'lock', what: 'locks' })
-    const locks = reportOf(lock('in-memory', 10), lock('bare', 90), lock('Redis', 50))
+    const locks = reportOf(lock('file-store', 10), lock('bare', 90), lock('Redis', 50))
     expect(filledPage('<!-- summary: lock -->\n<!-- end -->', [locks])).to.include(
       '| | vivarium | Redis | beside the best other |\n| --- | --- | --- | --- |\n| locks (/s) | 10 | **50** | 5 × slower |',
     )

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { VALUES, valuesOf } from '../../../benchmarks/load/values.ts'
-import { settle } from '../../../benchmarks/settling.ts'
+import { settle, settleInTurns } from '../../../benchmarks/settling.ts'
 
 /** Each sample takes a second. The functions get its number, from 0. */
 async function settled(cost: (at: number) => number, compiling: (at: number) => number = () => 0) {
@@ -30,6 +30,29 @@ describe('the load before a measurement of the benchmarks', () => {
 
   it('ends at its limit, and says so', async () => {
     expect(await settled(at => 0.9 ** at)).to.deep.equal({ seconds: 30, isSettled: false })
+  })
+})
+
+describe('the warm-up in turns', () => {
+  /** A round takes a second. The first contestant is steady at once, and the second one compiles for so many rounds. */
+  async function warmed(compilingRounds: number) {
+    let at = 0
+    const sample = (compiling: number) => [{ perSecond: 1, serverCpuMs: 1, compiling }]
+    const round = async () => new Map(Object.entries({ V8: sample(0), JVM: sample(at++ < compilingRounds ? 0.3 : 0) }))
+    const settled = await settleInTurns(round, { span: 2, msMin: 10_000, msMax: 30_000 }, () => 1000 * at)
+    return { seconds: at, settled: [...settled] }
+  }
+
+  it('takes its least time, although all look steady sooner', async () => {
+    expect(await warmed(0)).to.deep.equal({ seconds: 10, settled: ['V8', 'JVM'] })
+  })
+
+  it('loads all contestants for as long as the slowest needs', async () => {
+    expect(await warmed(20)).to.deep.equal({ seconds: 22, settled: ['V8', 'JVM'] })
+  })
+
+  it('ends at its limit, and leaves out the one that has not settled', async () => {
+    expect(await warmed(100)).to.deep.equal({ seconds: 30, settled: ['V8'] })
   })
 })
 
