@@ -236,7 +236,7 @@ export class S3Store implements Store {
     }
   }
 
-  /** Amazon takes any number of versions, and a lifecycle rule expires them without a request for each. */
+  /** Amazon throttles a key only at millions of versions, and a lifecycle rule expires them before that. */
   #saw(name: string, { ETag, VersionId }: Pick<S3.HeadObjectOutput, 'ETag' | 'VersionId'>): void {
     if (!this.#connection.isAmazon) this.#versions.saw(name, bare(versionIn(ETag)), VersionId)
   }
