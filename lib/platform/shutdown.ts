@@ -251,20 +251,27 @@ export class Shutdown {
     return name === LEAVE_SIGNAL && !this.#isForOthers(name) && this.#member !== undefined && !this.#isUnderNodemon
   }
 
-  /**
-   * The target is closed. Gives the signals their default effect again.
-   * @param endsProcess then no call may fail for a function that is left behind, which would change the exit code
-   */
-  end(endsProcess = false): void {
+  /** The target is closed. Gives the signals their default effect again. */
+  end(): void {
     this.#stopListening()
     this.http.end()
-    // A function that is left behind may still end. Once the event loop is empty it cannot, and its caller goes on.
-    if (!this.#hasEnded && this.calls.hasAborted) {
-      const abandon = () => this.calls.abandon(!endsProcess)
-      this.calls.onNoneAborted(onSettled(emptyLoop(this.#runtime.signals), abandon, abandon))
-    }
+    if (!this.#hasEnded) this.#whenStuck(() => this.#abandon())
     this.#hasEnded = true
     this.#end.resolve()
+  }
+
+  /** A function that is left behind may still end. Once the event loop is empty, it cannot. */
+  #whenStuck(callback: () => void): void {
+    if (!this.calls.isEmpty) this.calls.onEmpty(onSettled(emptyLoop(this.#runtime.signals), callback, callback))
+  }
+
+  /**
+   * A call that could only fail stays pending, and a top-level `await` of it would make the exit code 13. So the process
+   * exits when it next has nothing to do. The timer makes Node.js report that again.
+   */
+  #abandon(): void {
+    this.calls.abandon()
+    this.#runtime.schedule(0, () => this.#whenStuck(() => process.exit()))
   }
 
   #run(work: Work, act: () => Promise<unknown>): void {
@@ -345,14 +352,10 @@ export async function startAfresh<Client extends { readonly signal: AbortSignal;
   return start()
 }
 
-/**
- * The timer does not keep the process alive, so one that has nothing left to do ends at once.
- * @param hasCalls a top-level `await` of a call that never ends would make the exit code 13, unless the timer fires
- */
-export function exitSoon(hasFailed: boolean, hasCalls = (): boolean => false): void {
+/** The timer does not keep the process alive, so one that has nothing left to do ends at once. */
+export function exitSoon(hasFailed: boolean): void {
   if (hasFailed) process.exitCode = 1
-  const timer = setTimeout(() => process.exit(), EXIT_AFTER_MS).unref()
-  process.once('beforeExit', () => hasCalls() && timer.ref())
+  setTimeout(() => process.exit(), EXIT_AFTER_MS).unref()
 }
 
 const emptyLoops = new WeakMap<EventEmitter, Promise<unknown>>()

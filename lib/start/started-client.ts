@@ -50,10 +50,10 @@ export interface StartedClient<T = any> extends Client<T> {
    */
   close(options: CallOptions | undefined): Promise<void>
   /**
-   * Aborts `signal`, and waits for the work of `untilShutdown`, the recipes whose signal has aborted, and the services
-   * of a bus, each within its limit. It does not wait for the function of a recipe that calls it. Then it ends the
-   * session and closes the peer. It ends the client for all callers of `start()`, and the next call makes a new one.
-   * Idempotent. Rejects if the peer could not be closed cleanly.
+   * Aborts `signal`, and waits for the work of `untilShutdown`, the recipes that have that signal, and the services of
+   * a bus, each within its limit. It does not wait for a recipe whose function calls it, except `lead$` and `run$`.
+   * Then it ends the session and closes the peer. It ends the client for all callers of `start()`, and the next call
+   * makes a new one. Idempotent. Rejects if the peer could not be closed cleanly.
    *
    * @example await zk.close()
    */

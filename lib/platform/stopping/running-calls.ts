@@ -1,6 +1,6 @@
 /**
  * The functions of the application that recipes are running, for the stop of one client.
- * - The stop waits for a function whose call has an aborted signal, until its limit after stopping began.
+ * - The stop waits for a function whose signal it has aborted, until its limit after stopping began.
  * - It does not wait for a function that has called `close()`, or for those around it. They may await that call.
  * - A function that the client closes under is logged.
  */
@@ -18,8 +18,10 @@ export interface RecipeCall {
   readonly signal: AbortSignal | undefined
   /** True if a close would cut nothing short, as while a worker waits for an item. */
   isIdle?(): boolean
-  /** The recipe rejects if the function does, also after its signal has aborted. */
+  /** The recipe rejects if the function does, also after its signal has aborted. So it is never abandoned. */
   readonly rejects?: boolean
+  /** The recipe ends the function itself after an abort, so the stop also waits after an earlier one. */
+  readonly isLimited?: boolean
 }
 
 interface Running {
@@ -38,15 +40,11 @@ export class RunningCalls {
   /** The calls that the stop still waits for. */
   readonly #awaited = new Set<Running>()
   readonly #ended = Promise.withResolvers<void>()
-  #noneAborted: (() => void) | undefined
+  #onEmpty: (() => void) | undefined
 
   /** Whether `ended` may have to wait. */
   get isAwaited(): boolean {
     return this.#awaited.size > 0
-  }
-
-  get hasAborted(): boolean {
-    return this.#running.values().some(({ call }) => call.signal?.aborted)
   }
 
   get isEmpty(): boolean {
@@ -72,13 +70,12 @@ export class RunningCalls {
     } finally {
       this.#running.delete(running)
       this.#release(running)
-      if (this.#noneAborted && !this.hasAborted) this.#noneAborted()
+      if (this.isEmpty) this.#onEmpty?.()
     }
   }
 
-  /** Calls back when `hasAborted` has become false. */
-  onNoneAborted(callback: () => void): void {
-    this.#noneAborted = callback
+  onEmpty(callback: () => void): void {
+    this.#onEmpty = callback
   }
 
   /** Call it synchronously in `close()`. */
@@ -89,10 +86,11 @@ export class RunningCalls {
     }
   }
 
-  /** Stopping begins, and with it the limit of each call. */
+  /** Stopping begins, and with it the limit of each call. Call it before the signal of the stop aborts. */
   begin(clock: { schedule(afterMs: number, callback: () => void): () => void }): void {
     for (const running of this.#running) {
-      if (running.call.signal === undefined || running.hasCalledClose) continue
+      const { signal, isLimited } = running.call
+      if (signal === undefined || (signal.aborted && !isLimited) || running.hasCalledClose) continue
       running.cancelLimit = clock.schedule(running.timeout, () => this.#release(running))
       this.#awaited.add(running)
     }
@@ -117,13 +115,10 @@ export class RunningCalls {
     }
   }
 
-  /**
-   * Ends the calls whose signal has aborted, as if their functions had thrown that abort.
-   * @param mayReject false leaves those pending that would pass the error on
-   */
-  abandon(mayReject: boolean): void {
+  /** Ends the calls whose signal has aborted, as if their functions had thrown that abort. */
+  abandon(): void {
     for (const { call, reject } of this.#running)
-      if (call.signal?.aborted && (mayReject || !call.rejects))
+      if (call.signal?.aborted && !call.rejects)
         reject(new ZooKeeperError('ABORTED', `${call.what} has not ended with the stop`, { path: call.path }))
   }
 

@@ -6,7 +6,7 @@ import { onBuild } from '../../support/children.ts'
 
 const PRELUDE = `
   import { consoleLogger, Peer, start } from 'vivarium'
-  import { lead, Queue, Schedule, untilShutdown } from 'vivarium/recipes'
+  import { Lock, lead, Queue, Schedule, untilShutdown } from 'vivarium/recipes'
   const logger = consoleLogger({ level: 'warn' })
   const hang = () => new Promise(() => process.kill(process.pid, 'SIGTERM'))
   const work = async (zk, signal) => {
@@ -14,6 +14,7 @@ const PRELUDE = `
     await new Queue(zk, '/a').work(hang, { signal })
   }`
 const STOPS = 'const zk = await start({ env: {}, logger, stopOnSignal: true })'
+const HANDLES = `const zk = await start({ env: {}, logger }); process.on('SIGTERM', () => zk.close())`
 
 const programs: Record<string, [program: string, code: number, goesOn: boolean]> = {
   untilShutdown: [`${STOPS}; await untilShutdown(zk, signal => work(zk, signal), { timeout: 50 })`, 0, true],
@@ -30,10 +31,20 @@ const programs: Record<string, [program: string, code: number, goesOn: boolean]>
   ],
   'a leader': [`${STOPS}; await lead(zk, '/a', hang, { signal: zk.signal })`, 0, false],
   'a handler of its own': [
-    `const zk = await start({ env: {}, logger })
-     process.on('SIGTERM', () => zk.close())
-     await (await Schedule.open(zk, '/a', '* * * * * *')).run(hang, { signal: zk.signal })`,
+    `${HANDLES}; await (await Schedule.open(zk, '/a', '* * * * * *')).run(hang, { signal: zk.signal })`,
     0,
+    true,
+  ],
+  'work of the application after it': [
+    `${HANDLES}; await untilShutdown(zk, signal => lead(zk, '/a', hang, { signal }), { timeout: 50 })
+     await new Promise(resolve => setTimeout(resolve, 50))`,
+    0,
+    true,
+  ],
+  'a handler of its own, and a lock': [`${HANDLES}; await new Lock(zk, '/a').run(hang)`, 0, false],
+  'a handler of its own, and a leader that is not awaited': [
+    `${HANDLES}; process.exitCode = 7; void lead(zk, '/a', hang, { signal: zk.signal })`,
+    7,
     true,
   ],
 }

@@ -68,8 +68,37 @@ describe('the stop of start()', () => {
     return ms
   }
 
+  /** The stack does not show that the function awaits the call. */
+  async function closesAtOnce(call: Call): Promise<void> {
+    const asked = Promise.withResolvers<void>()
+    const closed = Promise.withResolvers<void>()
+    const job = counted(async () => {
+      await asked.promise
+      await new Promise(resolve => void zk.close().then(() => resolve(0)))
+      closed.resolve()
+    })
+    void resultOf(call(zk, job, { signal: zk.signal }))
+    const close = () => {
+      asked.resolve()
+      return closed.promise
+    }
+    expect(await closeMs(close)).to.be.below(200)
+    expect(lines).to.deep.equal([])
+  }
+
+  async function finishesAfterClose(call: Call): Promise<void> {
+    const job = () => {
+      void zk.close()
+      return sleep(500).then(() => zk.create('/last'))
+    }
+    expect(await ensemble.run(resultOf(call(zk, job, { signal: zk.signal })))).to.equal('undefined')
+    expect(await (await ensemble.client(1)).exists('/last')).to.not.equal(undefined)
+  }
+
   for (const [name, call] of Object.entries(calls))
     describe(`beside ${name}`, () => {
+      const isStream = name.endsWith('$')
+
       it('lets the function finish its writes', async () => {
         const job = counted(() => sleep(500).then(() => zk.create('/last')))
         void resultOf(call(zk, job, { signal: zk.signal }))
@@ -88,26 +117,33 @@ describe('the stop of start()', () => {
         it(`keeps the timeout ${timeout} of untilShutdown`, async () => {
           void resultOf(untilShutdown(zk, signal => call(zk, hang, { signal }), { timeout }))
           // These unsubscribe after 5 s.
-          const expected = name.endsWith('$') ? Math.min(timeout, 5000) : timeout
+          const expected = isStream ? Math.min(timeout, 5000) : timeout
           expect(await closeMs()).to.be.within(expected, expected + 200)
         })
 
-      it('does not wait for a function that closes the client, however it awaits that', async () => {
-        const asked = Promise.withResolvers<void>()
-        const closed = Promise.withResolvers<void>()
-        const job = counted(async () => {
-          await asked.promise
-          await new Promise(resolve => void zk.close().then(() => resolve(0)))
-          closed.resolve()
-        })
-        void resultOf(call(zk, job, { signal: zk.signal }))
+      it(`waits ${isStream ? '5 s' : 'no time'} for one that the application has aborted before`, async () => {
+        const own = new AbortController()
+        void resultOf(call(zk, hang, { signal: own.signal }))
         const close = () => {
-          asked.resolve()
-          return closed.promise
+          own.abort()
+          return zk.close()
         }
-        expect(await closeMs(close)).to.be.below(200)
-        expect(lines).to.deep.equal([])
+        expect(await closeMs(close)).to.be.within(isStream ? 5000 : 0, isStream ? 5200 : 200)
+        expect(cut()).to.equal(isStream ? 0 : 1)
       })
+
+      it('waits for one whose signal a listener of the stop aborts', async () => {
+        const own = new AbortController()
+        zk.signal.addEventListener('abort', () => own.abort())
+        const job = counted(() => sleep(500))
+        void resultOf(call(zk, job, { signal: own.signal }))
+        expect(await closeMs()).to.be.within(400, 700)
+      })
+
+      it(
+        isStream ? 'lets a function that begins the stop finish' : 'does not wait for a function that closes it',
+        () => (isStream ? finishesAfterClose(call) : closesAtOnce(call)),
+      )
 
       it('does not wait for a call whose signal has not aborted', async () => {
         void resultOf(call(zk, hang, { signal: new AbortController().signal }))
@@ -128,14 +164,14 @@ describe('the stop of start()', () => {
     })
 
   for (const name of ['Schedule.run', 'Queue.work', 'Partition.run', 'lead', 'Lock.run'])
-    it(`ends ${name} when its function is left behind and the event loop is empty`, async () => {
+    it(`does not fail ${name} when its function is left behind and the event loop is empty`, async () => {
       const results: string[] = []
       void resultOf(calls[name]!(zk, hang, { signal: zk.signal })).then(result => results.push(result))
       await closeMs()
       expect([results, cut()]).to.deep.equal([[], 1])
       signals.emit('beforeExit')
       await ensemble.advance(1)
-      expect(results).to.deep.equal([/^l/i.test(name) ? 'ABORTED' : 'undefined'])
+      expect(results).to.deep.equal(/^l/i.test(name) ? [] : ['undefined'])
     })
 
   it('records the outcome of a run and of an item', async () => {
@@ -165,7 +201,7 @@ describe('the stop of start()', () => {
   it('gives a job its own time beside an untilShutdown with a short timeout', async () => {
     void untilShutdown(zk, () => new Promise(() => {}), { timeout: 100 })
     const job = counted(() => sleep(1000))
-    void resultOf(calls['lead']!(zk, job, { signal: zk.signal }))
+    void resultOf(calls.lead!(zk, job, { signal: zk.signal }))
     expect(await closeMs()).to.be.within(900, 1200)
   })
 
