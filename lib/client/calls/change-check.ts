@@ -42,6 +42,11 @@ export interface CheckedChange extends Verdict {
   readonly cannotAsk?: true
 }
 
+interface CheckOptions extends AwaitOptions {
+  /** The result of `listConsumers`, if the caller has asked for it beside a fresh read. */
+  readonly present?: ConsumerList
+}
+
 /**
  * Resolves when all instances have answered, or after `timeoutMs`. Rejects with NO_AUTH without the right to write.
  *
@@ -51,7 +56,7 @@ export async function checkChange(
   zk: Client,
   path: string,
   proposed: readonly ProposedZnode[],
-  options: AwaitOptions,
+  options: CheckOptions,
 ): Promise<CheckedChange> {
   const znodes = proposed.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
   try {
@@ -64,13 +69,15 @@ export async function checkChange(
   }
 }
 
-async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnode[], options: AwaitOptions) {
+async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnode[], options: CheckOptions) {
   const { signal } = options
-  const { random } = internalsOf(zk)
+  const { random, lastZxidSeen } = internalsOf(zk)
   const follows = (consumer: ConsumerState) => znodes.some(znode => isWithin(znode.path, consumer.path))
   const id = `${random.uint32()}-${random.uint32()}`
   // This fails at Apache ZooKeeper, which could log the path that has the candidate.
-  const [since, present] = await Promise.all([zk.sync('/', { signal }), listConsumers(zk, path, { signal })])
+  const present =
+    options.present ?? (await Promise.all([zk.sync('/', { signal }), listConsumers(zk, path, { signal })]))[1]
+  const since = lastZxidSeen()
   const isFollowed = present.instances.some(each => each.silence !== undefined || each.consumers.some(follows))
   if (!isFollowed) return { instances: [], watchers: present.watchers }
   const question = { id, candidate: candidateOf(znodes) }

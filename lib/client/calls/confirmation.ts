@@ -70,8 +70,9 @@ export async function confirmChange(
   const { instances, watchers, ended } = await awaitAnswers(zk, round, follows, options)
   const { problems, warnings } = verdictOf(instances, change, watchers, mayBeUnused)
   const verdict = { instances, problems, warnings: [...warnings, ...warningsOfEnded(change.path, ended)] }
-  await zk.sync('/', { signal })
-  if (await isStillInTree()) return verdict
+  // The reads follow the sync in their session.
+  const [, isInTree] = await Promise.all([zk.sync('/', { signal }), isStillInTree()])
+  if (isInTree) return verdict
   return { ...verdict, problems: [`a later change of ${change.path} has replaced this one`] }
 }
 

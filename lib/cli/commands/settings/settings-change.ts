@@ -108,7 +108,7 @@ async function finish(call: KeyCall, { keys, draft, edit }: Drafted, checked: Ch
   await draft.write()
   out.result(record)
   if (draft.znodes.length === 0) return 0
-  const { change, isStillInTree } = await toConfirm(draft, edit)
+  const { change, isStillInTree } = toConfirm(draft, edit)
   const asChecked = { flags: { ...flags, check: true }, out, signal }
   const exitCode = await except('UNIMPLEMENTED', awaitInstances(asChecked, zk, change, isStillInTree))
   if (exitCode === undefined) out.notes(['the change was written, and this server cannot confirm it'])

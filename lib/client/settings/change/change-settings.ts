@@ -74,15 +74,8 @@ export function resetSettings(target: ChangeTarget, given: unknown, options: Cal
   const isOwn = ({ names: parts }: Key): boolean =>
     placeVariables([{ name: '', text: '', parts, isDerived: false }], target.given, target.sources.schema)[0]!.isAsked
   const prepare = async (draft: SettingsDraft): Promise<string[]> => {
-    // Without a change, no check would notice that the call lacks a right.
-    const [absent] = await Promise.all([
-      draft.unset(keys),
-      listConsumers(draft.zk, draft.path, { signal: draft.signal }),
-    ])
-    return unknownKeys(
-      draft,
-      absent.filter(key => !isOwn(key)),
-    )
+    const absent = (await draft.unset(keys)).filter(key => !isOwn(key))
+    return unknownKeys(draft, absent)
   }
   return perform(target, { keys, isExact: false, edit: draft => draft.unset(keys), prepare }, options)
 }
@@ -117,9 +110,10 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Cal
     do {
       draft = new SettingsDraft(zk, path, signal, { isExact: request.isExact, isJsonOnly: hasCodec })
       progress.draft = draft
-      const unknown = await request.prepare(draft)
+      // The list needs the command's rights, so it also refuses a call that changes nothing.
+      const [unknown, present] = await Promise.all([request.prepare(draft), listConsumers(zk, path, { signal })])
       requireCheckable(draft.znodes)
-      const asking = { timeoutMs: options.timeout ?? CHECK_MS, signal, onRound }
+      const asking = { timeoutMs: options.timeout ?? CHECK_MS, signal, onRound, present }
       const checked = draft.znodes.length === 0 ? undefined : await checkChange(zk, path, draft.znodes, asking)
       await requirePassed(draft, request.keys, checked, unknown)
       for (const warning of checked?.warnings ?? [])
@@ -128,7 +122,7 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Cal
     progress.isWritten = true
     // An earlier call may have written it, and have given up on the store.
     if (!draft.hasChanges) await durability.stored(undefined, signal)
-    const { change, isStillInTree } = await toConfirm(draft, request.edit)
+    const { change, isStillInTree } = toConfirm(draft, request.edit)
     const waiting = { timeoutMs: options.timeout ?? CONFIRM_MS, signal, isStillInTree, onRound }
     const { problems } = await confirmChange(zk, change, waiting)
     if (problems.length > 0) throw new ZooKeeperError('NOT_CONFIRMED', problems.join('; '))

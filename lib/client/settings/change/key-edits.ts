@@ -3,6 +3,7 @@ import { nearest } from '../../../platform/nearest.ts'
 import type { Change } from '../../calls/confirmation.ts'
 import { listWithKeys, serverPathOf } from '../../calls/consumer-list.ts'
 import type { Client } from '../../client.ts'
+import { internalsOf } from '../../session/client-internals.ts'
 import { except } from '../../session/reply-error.ts'
 import { badArguments } from '../../values/client-options.ts'
 import { DEPTH_MAX } from '../merged-sources.ts'
@@ -49,10 +50,10 @@ export async function suggestions(draft: SettingsDraft, keys: readonly Key[]): P
 }
 
 /** What `confirmChange` needs to know about a draft that is written. */
-export async function toConfirm(draft: SettingsDraft, edit: Edit) {
-  const { zk, path, signal, znodes } = draft
+export function toConfirm(draft: SettingsDraft, edit: Edit) {
+  const { zk, path, znodes } = draft
   const [only] = znodes.length === 1 ? znodes : []
-  const change: Change = { path: only?.path ?? path, isRecursive: !only, zxid: await zk.sync('/', { signal }), znodes }
+  const change: Change = { path: only?.path ?? path, isRecursive: !only, zxid: internalsOf(zk).lastZxidSeen(), znodes }
   // A later change of other keys has not replaced this one.
   const isStillInTree = async (): Promise<boolean> => {
     const again = draft.anew()
