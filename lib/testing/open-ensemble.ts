@@ -8,7 +8,7 @@
  */
 
 import type { Client } from '../client/client.ts'
-import { loadChange } from '../client/settings/change/load-change.ts'
+import { loadChange } from '../client/settings/live-settings.ts'
 import { loadSettings } from '../client/settings/settings.ts'
 import { loadShared } from '../client/shared/shared.ts'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.ts'

@@ -2,6 +2,7 @@
 
 import { loadOnce } from '../../platform/descriptors.ts'
 import type { Client } from '../client.ts'
+import type { Frozen } from '../values/frozen.ts'
 import type { StandardSchema } from '../values/schema.ts'
 import type { Settings } from './live-settings.ts'
 import type { SettingsOptions } from './open-settings.ts'
@@ -87,13 +88,13 @@ export function settings<T, Input = unknown>(
     readonly schema: StandardSchema<T> & SchemaInput<Input>
     readonly defaults?: Defaults<T> | undefined
   },
-): Promise<Settings<T, Input>>
+): Promise<Settings<T, Frozen<T>, Input>>
 export function settings<T extends object>(
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   zk: Client<any>,
   path: string,
   options: SettingsOptions & { readonly schema?: undefined; readonly defaults: T },
-): Promise<Settings<T, T>>
+): Promise<Settings<T, Frozen<T>, T>>
 export async function settings<T>(
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   zk: Client<any>,

@@ -1,8 +1,19 @@
 /** `change` and `reset` of settings. */
 import { expect } from 'chai'
 import * as z from 'zod'
+import { Session } from '../../../../lib/client/session/session.ts'
 import { SettingsDraft } from '../../../../lib/client/settings/change/settings-draft.ts'
-import { type Client, json, Permission, type Settings, settings, text, ZooKeeperError } from '../../../../lib/index.ts'
+import {
+  type Client,
+  type Frozen,
+  json,
+  op,
+  Permission,
+  type Settings,
+  settings,
+  text,
+  ZooKeeperError,
+} from '../../../../lib/index.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 import { refused } from '../../../support/refusal.ts'
@@ -13,7 +24,7 @@ const defaults = { retries: 2, hosts: ['a'], tls: { port: 443, key: '' }, limits
 describe('W23: a change of settings from code', () => {
   let ensemble: Ensemble
   let zk: Client<string>
-  let config: Settings<typeof defaults, typeof defaults>
+  let config: Settings<typeof defaults, Frozen<typeof defaults>, typeof defaults>
   let undo: (() => void) | undefined
   const stored = async (path = PATH) => ((await zk.exists(path)) ? (await zk.get(path)).value : undefined)
   const other = (id = 2) => ensemble.client(id, { codec: json, service: 'orders' })
@@ -71,6 +82,30 @@ describe('W23: a change of settings from code', () => {
     expect(await stored()).to.equal('{"limits":{"a.b":1,"a":{"b":2},"example.org":5,"__proto__":6}}')
     await config.reset('limits.example\\.org')
     expect(Object.keys(config.value.limits)).to.deep.equal(['a.b', 'a', '__proto__'])
+  })
+
+  it('checks again if a znode is deleted and created again during the check', async () => {
+    await zk.create(PATH, '{"retries":3}')
+    beforeWrite(write => zk.multi([op.delete(PATH), op.create(PATH, '{"retries":5}')]).then(write))
+    await config.change({ hosts: [] })
+    expect(await stored()).to.equal('{"retries":5,"hosts":[]}')
+  })
+
+  it('takes 8 round trips: three reads, the write, and two polls each to check and to confirm', async () => {
+    await settings(await other(), PATH, { defaults })
+    await config.change({ retries: 3 })
+    let [inFlight, roundTrips] = [0, 0]
+    undo = replaceMethod(Session.prototype, 'request', request => {
+      return function (this: Session, ...given: Parameters<typeof request>) {
+        if (inFlight++ === 0) roundTrips++
+        return request.apply(this, given).finally(() => inFlight--)
+      } as typeof request
+    })
+    for (const change of [() => config.change({ retries: 4 }), () => config.reset('retries')]) {
+      roundTrips = 0
+      await ensemble.run(change())
+      expect(roundTrips).to.equal(8)
+    }
   })
 
   it('writes nothing when it is repeated', async () => {
