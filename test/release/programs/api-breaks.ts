@@ -159,8 +159,10 @@ class Comparison {
     const needs = ({ parameters }: ts.Signature) =>
       parameters.filter(({ valueDeclaration: each }) => each && ts.isParameter(each) && !each.questionToken).length
     // The bundler of the declarations renames some types, such as Client to Client$1.
-    const textOf = (signature: ts.Signature) => checker.signatureToString(signature).replaceAll(/\$\d+/g, '')
+    const textOf = ({ parameters }: ts.Signature) =>
+      String(parameters.map(each => this.#text(this.#typeOf(each)))).replaceAll(/\$\d+/g, '')
     for (const [index, was] of were!.entries()) {
+      // A new overload may come first. The parameters choose among them, as in a call.
       const same = are!.find(each => textOf(each) === textOf(was))
       const is = same ?? are![index]
       if (is === undefined) this.breaks.add(`${path} has lost a signature`)
