@@ -266,8 +266,8 @@ export class Shutdown {
   }
 
   /**
-   * A call that could only fail stays pending, and a top-level `await` of it would make the exit code 13. So the process
-   * exits when it next has nothing to do. The timer makes Node.js report that again.
+   * A call that could only fail stays pending, and a top-level `await` of it would make the exit code 13. So the
+   * process exits when it next has nothing to do. The timer makes Node.js report that again.
    */
   #abandon(): void {
     this.calls.abandon()

@@ -217,6 +217,7 @@ export class Schedule {
    * - The run overlaps no other. All requests during a run share one further run.
    * - Its `due` is when it begins, and never a whole second, so it equals that of no regular run.
    * - A regular run that is due meanwhile follows it, whatever `startWithin` and `waitForCompletion` say.
+   *   Several collapse into the latest, as after any long run.
    * - A request outlasts a change of the leader. It is dropped only if the job is switched off before its run.
    *
    * Rejects with SCHEDULE_OFF while the job is switched off, and with NO_MEMBER if no process runs it. Rejects with

@@ -201,7 +201,7 @@ describe('the stop of start()', () => {
   it('gives a job its own time beside an untilShutdown with a short timeout', async () => {
     void untilShutdown(zk, () => new Promise(() => {}), { timeout: 100 })
     const job = counted(() => sleep(1000))
-    void resultOf(calls.lead!(zk, job, { signal: zk.signal }))
+    void resultOf(lead(zk, '/a', job, { signal: zk.signal }))
     expect(await closeMs()).to.be.within(900, 1200)
   })
 

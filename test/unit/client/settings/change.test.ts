@@ -99,7 +99,7 @@ describe('W23: a change of settings from code', () => {
       return function (this: Session, ...given: Parameters<typeof request>) {
         if (inFlight++ === 0) roundTrips++
         return request.apply(this, given).finally(() => inFlight--)
-      } as typeof request
+      } as never
     })
     for (const change of [() => config.change({ retries: 4 }), () => config.reset('retries')]) {
       roundTrips = 0
