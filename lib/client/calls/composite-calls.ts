@@ -6,7 +6,7 @@
  * - Other clients may change the tree between two steps. If a step fails for that reason, the call reads again.
  */
 
-import { hasCode, ZooKeeperError } from '../../model/errors.ts'
+import { hasCode } from '../../model/errors.ts'
 import { joinPath } from '../../model/tree/path.ts'
 import { isTicketPath } from '../../model/tree/ticket-paths.ts'
 import type { CreateOptions, DeleteOptions, SetOptions } from '../api/writes.ts'
@@ -54,19 +54,16 @@ export function remove(requests: Requests, path: string, options: DeleteOptions,
   return requests.storedAtEnd('delete', path, scope, work)
 }
 
-/** Deletes the descendants, deepest first, then the znode. Repeats if children appeared meanwhile. */
+/**
+ * Deletes the descendants, deepest first, then the znode. Repeats if children appeared meanwhile.
+ * A server checks the version before the children, so a wrong version deletes nothing.
+ */
 async function deleteSubtree(
   requests: Requests,
   path: string,
   version: number | undefined,
   scope: CallScope,
 ): Promise<void> {
-  if (version !== undefined && version !== -1) {
-    // The delete reports a missing znode, because only its answer waits for the store.
-    const found = await except('NO_NODE', requests.get(path, scope, same))
-    if (found !== undefined && found.stat.version !== version)
-      throw new ZooKeeperError('BAD_VERSION', `delete ${path}`, { path })
-  }
   for (let hasExisted = false; ; hasExisted = true) {
     const deleting = requests.delete(path, version, scope)
     // The leader may remove a container as soon as this call has emptied it.

@@ -15,10 +15,11 @@ import type { Acl } from '../../model/tree/acl.ts'
 import { joinPath } from '../../model/tree/path.ts'
 import { isWhole } from '../../platform/option-checks.ts'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.ts'
+import { retryFreshly, withFreshLimits } from '../lease/fresh-refusal.ts'
 import { PerPath } from '../lease/per-path.ts'
 import { aclFor } from '../lease/protection.ts'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.ts'
-import { stateWhere, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.ts'
+import { stateWhere, untilDone, type WaitOptions, withClientTimeout } from '../lease/scope.ts'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.ts'
 
 /** Options of a `Latch`. */
@@ -88,7 +89,10 @@ export class Latch {
         const report = async (limit: ConcurrencyLimit): Promise<number> => {
           const { promise: madeWay, resolve: makeWay } = Promise.withResolvers<void>()
           await limit.enter(signal, madeWay)
-          return untilDone(this.#internals, signal, () => this.#report(part, signal, makeWay)).finally(makeWay)
+          // The replica may still have a latch that another client has deleted.
+          const attempt = () =>
+            retryFreshly(this.#zk, signal, ['NO_NODE', 'BAD_ARGUMENTS'], () => this.#report(part, signal, makeWay))
+          return untilDone(this.#internals, signal, attempt).finally(makeWay)
         }
         return reports.use(
           { zk: this.#zk, owner: this.#internals, path: this.path },
@@ -108,7 +112,7 @@ export class Latch {
    * @example await latch.wait({ signal })
    */
   wait(options: WaitOptions = {}): Promise<void> {
-    return withLimits(this.#internals, `waiting for ${this.path}`, options, async signal => {
+    return withFreshLimits(this.#zk, `waiting for ${this.path}`, options, async signal => {
       // Before the client's first session, the replica may still have the latch of an earlier round.
       await this.#internals.nextSession({ signal })
       await untilDone(this.#internals, signal, async () => {
