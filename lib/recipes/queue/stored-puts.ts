@@ -21,8 +21,6 @@ export class StoredPuts {
   /** The waits for the store. One outlasts its claim if that is given up. */
   #pending = 0
   #waits = new AbortController()
-  /** The last wait that has begun beside a claim. */
-  #asked: { readonly put: bigint; readonly stored: Promise<void> } | undefined
 
   constructor(internals: ClientInternals) {
     this.#internals = internals
@@ -44,15 +42,9 @@ export class StoredPuts {
     return false
   }
 
-  /** Begins the wait beside the claim, so the question to the leader shares its round trip. */
+  /** Call it beside the claim, so the question to the leader shares its round trip. `wait` reports a failure. */
   ask(put: bigint): void {
-    if (put <= this.#stored || put === this.#asked?.put) return
-    const asked = { put, stored: this.#begin(put) }
-    this.#asked = asked
-    // `wait` begins again, and reports the error.
-    asked.stored.catch(() => {
-      if (this.#asked === asked) this.#asked = undefined
-    })
+    if (put > this.#stored && this.#pending === 0) this.#begin(put).catch(() => undefined)
   }
 
   #begin(put: bigint): Promise<void> {
@@ -64,7 +56,7 @@ export class StoredPuts {
   async wait(put: bigint, signal: AbortSignal): Promise<boolean> {
     if (put <= this.#stored) return true
     const { clock } = this.#internals
-    const stored = this.#asked?.put === put ? this.#asked.stored : this.#begin(put)
+    const stored = this.#begin(put)
     const atLimit = (): boolean => {
       signal.throwIfAborted()
       if (this.#late === undefined || put < this.#late) this.#late = put
@@ -86,7 +78,6 @@ export class StoredPuts {
   /** Call it when the taker has no request left. */
   stopWaiting(): void {
     if (this.#pending === 0) return
-    this.#asked = undefined
     this.#waits.abort()
     this.#waits = new AbortController()
   }
