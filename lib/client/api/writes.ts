@@ -95,6 +95,7 @@ export interface ClientWrites<T> {
    * - It rejects with BAD_ARGUMENTS if `change` returns nothing for an existing value, or changes its argument and
    *   returns a number or a part of it. It may then return `null`, unless it has assigned or removed a `null`.
    * - An update that changes nothing writes nothing.
+   * - NO_NODE and an error of `change` cost a `sync`. If the read was outdated, the update runs again.
    * - An asynchronous `change` keeps its turn for 100 ms. Then the next update begins, and the slow one may run again.
    * - Updates at different peers compete. After two losses they queue, and a slow one keeps its turn for 400 ms.
    *   If that was too short, its next turn lasts up to 2 s. On Apache ZooKeeper, the loser waits a random time instead.
