@@ -22,8 +22,15 @@ import {
 import type { FileLock } from '../../platform/files/file-lock.ts'
 import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.ts'
 import { isLockId, newLockId } from '../lock-id.ts'
-import type { OwnEnd, ProcessRegistry, ProcessState } from '../store.ts'
-import { answerQuestions, checkAfterStalls, type LifeSign, Questions } from './life-signs.ts'
+import type { ProcessRegistry, ProcessState } from '../store.ts'
+import {
+  answerQuestions,
+  answersTooLate,
+  checkAfterStalls,
+  type LifeSign,
+  Questions,
+  type StallCheck,
+} from './life-signs.ts'
 import { type ProcessPlace, placeOf } from './process-place.ts'
 
 /** The folder of the locks in a store's directory. */
@@ -45,7 +52,7 @@ export interface FileProcessesOptions {
 }
 
 export class FileProcesses implements ProcessRegistry {
-  readonly ownEnd: OwnEnd
+  readonly ownEnd: StallCheck
   readonly #root: string
   readonly #identify: (file: string) => Promise<string>
   readonly #placeOf: FileProcessesOptions['place']
@@ -62,7 +69,8 @@ export class FileProcesses implements ProcessRegistry {
     this.#identify = identify ?? inodeOf
     this.#placeOf = identify === undefined ? place : undefined
     this.#questions = new Questions(now)
-    this.ownEnd = checkAfterStalls(() => this.#own.keys().some(id => existsSync(join(directory, id + ENDED))), now)
+    const isMarked = (id: string) => answersTooLate(join(directory, id)) || existsSync(join(directory, id + ENDED))
+    this.ownEnd = checkAfterStalls(() => this.#own.keys().some(isMarked), now)
   }
 
   register(): Promise<string> {
@@ -182,7 +190,10 @@ export class FileProcesses implements ProcessRegistry {
 
   async #look(id: string): Promise<ProcessState> {
     const sign = await this.signOf(id)
-    return sign === undefined || sign === 'silent' ? this.#tryLock(id) : 'running'
+    if (sign === undefined) return this.#tryLock(id)
+    const state = sign === 'silent' ? await this.#tryLock(id, false) : 'running'
+    if (state !== 'ended') return state
+    return (await this.#questions.staysSilent(join(this.#root, id))) ? this.#markEnded(id, undefined) : 'running'
   }
 
   /** False for a process that has named no place. */

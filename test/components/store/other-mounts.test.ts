@@ -1,6 +1,21 @@
 /** The end of a process whose lock is on another mount, or has been deleted. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createHook } from 'node:async_hooks'
+import { execFileSync } from 'node:child_process'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
 import { FolderProcesses } from '../../../lib/store/file/default-store.ts'
 import { FileProcesses, PROCESSES } from '../../../lib/store/file/file-processes.ts'
@@ -104,6 +119,68 @@ describe('a process whose lock cannot be seen', function () {
     } finally {
       await processes.close()
     }
+  })
+
+  describe('and another that takes it for ended', () => {
+    let owner: FileProcesses
+    const place = async () => ({ locks: 'other', network: 'other' })
+    async function begin(): Promise<void> {
+      const mount = join(testFolder(), 'mount')
+      symlinkSync(testFolder(), mount)
+      owner = new FileProcesses(join(mount, PROCESSES), { place, now: () => now })
+      await owner.hold(ID)
+      // From here on, its mount shows the store's files, whose lock is free.
+      lockAt('other other')
+      rmSync(mount)
+      symlinkSync(store, mount)
+      await processes.stateOf(ID)
+    }
+    beforeEach(begin)
+    afterEach(() => owner.close())
+
+    it('never both go on, wherever in that decision it wakes', async () => {
+      const results = new Set<string>()
+      for (let step = 0, isLate = false; !isLate; step++) {
+        await owner.close()
+        rmSync(join(store, PROCESSES), { recursive: true })
+        await begin()
+        now += SILENT_MS
+        let [left, woke]: [number, boolean?] = [step]
+        const hook = createHook({
+          init(_, type) {
+            if (type === 'FSREQPROMISE' && left-- === 0) woke = owner.ownEnd.isFound()
+          },
+        }).enable()
+        const state = await processes.stateOf(ID).finally(() => hook.disable())
+        isLate = woke === undefined
+        results.add(`${state}, ${(woke ?? owner.ownEnd.isFound()) ? 'gives up' : 'goes on'}`)
+      }
+      expect([...results])
+        .to.include.members(['running, goes on', 'ended, gives up'])
+        .and.not.include('ended, goes on')
+    })
+
+    it('is never silent while it asks for its leases in a loop that blocks its timers', () => {
+      for (const end = now + SILENT_MS; now < end; now += 100) owner.ownEnd.isFound()
+      expect(existsSync(inLock('asked'))).to.equal(false)
+    })
+
+    it('finds the mark when an answer has waited that long for the disk or the thread pool', async () => {
+      await until('it has answered', () => !existsSync(inLock('asked')))
+      const pipe = join(store, 'pipe')
+      execFileSync('mkfifo', [pipe])
+      const threads = Array.from({ length: Number(process.env.UV_THREADPOOL_SIZE ?? 4) }, () => open(pipe))
+      // Its timers run, so no stall shows.
+      for (let second = 0; second < 2; second++) {
+        now += SILENT_MS / 2
+        await setTimeout(1100)
+      }
+      writeFileSync(inLock('../', `${ID}.ended`), '')
+      const writer = openSync(pipe, 'r+')
+      for (const handle of await Promise.all(threads)) await handle.close()
+      closeSync(writer)
+      await until('it has found the mark', () => owner.ownEnd.isFound(), 3000)
+    })
   })
 
   describe('in the default folder', () => {
