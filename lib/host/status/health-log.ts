@@ -5,6 +5,7 @@
  * - Only the leader logs a cause about another member. The connected voter with the lowest id logs about the leader.
  * - A cause that another part logs at once is skipped.
  * - A member that has stopped gracefully gets a warning only if it stays away for a minute.
+ * - Members stop and start one after another. A quorum that is missing only for that reason is an error after a minute.
  */
 
 import type { HealthCause, HealthCode } from '../../model/health-causes.ts'
@@ -26,10 +27,12 @@ interface Rule {
   readonly end?: string
   /** All members see it, so only the leader logs it. */
   readonly isShared?: boolean
+  /** It is normal while the other members stop or start. */
+  readonly comesInRestart?: boolean
 }
 
 const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
-  'no-quorum': { afterMs: 3000, level: 'error' },
+  'no-quorum': { afterMs: 3000, level: 'error', comesInRestart: true },
   'majority-lost': { afterMs: 3000, level: 'error' },
   'catching-up': { afterMs: 3000, level: 'info' },
   'first-start': { afterMs: 10_000 },
@@ -37,7 +40,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   diverged: { afterMs: 0, level: 'error' },
   'member-down': { afterMs: 1000 },
   'member-silent': { afterMs: 0 },
-  'cut-off': { afterMs: 0, level: 'error', end: 'this peer can reach other members again' },
+  'cut-off': { afterMs: 0, level: 'error', comesInRestart: true, end: 'this peer can reach other members again' },
   'voter-damaged': { afterMs: 3000, isShared: true, end: 'no voter is damaged any more' },
   'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have synchronized with a leader' },
   'single-voter': { afterMs: 10_000, level: 'info', isShared: true },
@@ -64,7 +67,7 @@ interface Tracked {
   readonly seenAt: number
   /** The code under which it was logged. */
   readonly loggedAs: HealthCode | undefined
-  /** The member has stopped gracefully, and may be restarting. */
+  /** A restart explains it. */
   readonly isExpected: boolean
 }
 
@@ -80,15 +83,14 @@ class HealthLog {
   }
 
   check(): void {
-    const { options, links } = this.#host
+    const { options } = this.#host
     const [now, status] = [options.clock.now(), briefStatus(this.#host)]
     const causes = healthCauses(this.#host, status)
     for (const cause of causes) {
       const key = cause.member ?? cause.code
       const before = this.#tracked.get(key)
       const since = before?.cause.code === cause.code ? before.since : now
-      const isExpected =
-        cause.member !== undefined && links.neighbours.hasStopped(cause.member) && now - since < RESTART_MS
+      const isExpected = now - since < RESTART_MS && this.#mayBeRestart(cause, causes)
       const isLogged = before?.loggedAs === cause.code && (isExpected || !before.isExpected)
       const tracked = { cause, since, seenAt: now, loggedAs: before?.loggedAs, isExpected }
       if (isLogged || this.#log(tracked, status, causes)) tracked.loggedAs = cause.code
@@ -99,6 +101,14 @@ class HealthLog {
       this.#tracked.delete(key)
       if (loggedAs !== undefined) this.#logCleared(cause, loggedAs, status)
     }
+  }
+
+  #mayBeRestart({ code, member }: HealthCause, causes: readonly HealthCause[]): boolean {
+    const { neighbours } = this.#host.links
+    if (member !== undefined) return neighbours.hasStopped(member)
+    if (!rules[code]?.comesInRestart) return false
+    const missing = causes.flatMap(each => each.member ?? [])
+    return missing.length > 0 && missing.every(id => neighbours.hasStopped(id) || !neighbours.hasMet(id))
   }
 
   /** Returns true if the cause has been logged, here or by another part. */
@@ -112,7 +122,8 @@ class HealthLog {
     if (seenAt - since < afterMs || (isShared && leader !== undefined && leader !== id)) return false
     const missing = members.filter(each => causes.some(({ member }) => member === each.id)).map(({ id }) => id)
     const about = member !== undefined ? { member } : code === 'no-quorum' ? { missing: missing.join(',') } : {}
-    this.#host.logger[isExpected ? 'info' : level](message, { ...about, health: code, next })
+    const lower = level === 'error' ? 'warn' : 'info'
+    this.#host.logger[isExpected ? lower : level](message, { ...about, health: code, next })
     return true
   }
 

@@ -49,6 +49,31 @@ for (const [kind, optionsOf] of [
       expect(lines).to.deep.equal(['info member-down', 'warn member-down'])
     })
 
+    it('is an error only after a minute if it ends the quorum, and so is a start of one member', async () => {
+      const errors = () => lines.splice(0).filter(line => line.startsWith('error') || line.endsWith('no-quorum'))
+      const stopped = [await stop('following'), await stop('following')]
+      await pods.pass(50_000)
+      expect(errors()).to.deep.equal(['warn no-quorum'])
+      await pods.pass(20_000)
+      expect(errors()).to.deep.equal(['error no-quorum'])
+      const last = [1, 2, 3].find(number => !stopped.includes(number))!
+      await pods.of(pods.pod(last).opened!.close())
+      pods.kill(last)
+      pods.cut([last], stopped)
+      pods.start(last)
+      await pods.pass(50_000)
+      expect(errors()).to.deep.equal(['warn no-quorum'])
+      await pods.pass(20_000)
+      expect(errors()).to.include('error no-quorum')
+    })
+
+    it('does not excuse a crash that ends the quorum', async () => {
+      await stop('following')
+      pods.kill(pods.inRole('following')[0]!)
+      await pods.pass(10_000)
+      expect(lines).to.include('error no-quorum')
+    })
+
     it('does not excuse the next crash', async () => {
       const number = await stop('following')
       pods.start(number)
