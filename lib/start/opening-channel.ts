@@ -77,6 +77,10 @@ export class OpeningChannel implements Channel {
     for (const callback of [...this.#onReset]) if (this.#onReset.has(callback)) callback()
   }
 
+  get isTakingOver(): boolean {
+    return this.readFormer !== undefined
+  }
+
   blockingCause(): string | undefined {
     return this.#opened === undefined ? this.waitsFor.message : this.#opened.blockingCause?.()
   }

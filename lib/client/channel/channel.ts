@@ -121,6 +121,8 @@ export interface Channel {
    * @default state streams wait until the session can read
    */
   readonly readReplica?: ((request: LookUpRequest) => Promise<ResponseAt | undefined>) | undefined
+  /** @internal Another process still has the replica, and gives each feed its first state. */
+  readonly isTakingOver?: boolean | undefined
   /**
    * Calls back when the replica has stopped for good, for a client that is between attachments. Returns a function
    * that cancels the callback. @default the client finds out when it next attaches

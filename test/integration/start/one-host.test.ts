@@ -38,8 +38,16 @@ describe('processes on one host', function () {
   })
 
   for (const [how, args, lines] of [
-    ['loads from the former process', [], ['loaded: true true 7', 'stopping the former process', 'live: version 2']],
-    ['waits for a frozen one', ['frozen'], ['stopping the former process', 'loaded: true true 7', 'live: version 1']],
+    [
+      'loads from the former process',
+      [],
+      ['loaded: true true true 7', 'stopping the former process', 'live: version 2'],
+    ],
+    [
+      'waits for a frozen one',
+      ['frozen'],
+      ['stopping the former process', 'loaded: true true true 7', 'live: version 1'],
+    ],
   ] as const)
     it(`C28: a single instance takes no defaults in a reload by PM2, and ${how}`, async () => {
       const output = await outputOf(run(args, {}, testFolder(), 'pm2-reload'))

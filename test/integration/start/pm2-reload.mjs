@@ -30,10 +30,12 @@ if (process.env.restart_time === '0') {
 } else {
   process.send('started')
   const defaults = { maintenance: false, version: 1 }
+  // Outside a reload, this call has the values of the replica.
+  const atOnce = settings(zk, '/config', { defaults, wait: false }).then(({ value }) => value.maintenance)
   const config = await settings(zk, '/config', { defaults })
   const limited = await settings(zk, '/config', { defaults, timeout: 20_000 })
   const shared = await sharedValue(zk, '/shared', { initial: 0 })
-  console.log(`loaded: ${config.value.maintenance} ${limited.value.maintenance} ${shared.value}`)
+  console.log(`loaded: ${config.value.maintenance} ${limited.value.maintenance} ${await atOnce} ${shared.value}`)
   process.send('listening')
   await firstValueFrom(config.state$.pipe(filter(state => state === 'live')))
   console.log(`live: version ${config.value.version}`)

@@ -77,7 +77,7 @@ class Shop {
     await until(
       'every process serves',
       async () => {
-        const { ok, pid } = await this.#ask('/health').catch(() => ({}))
+        const { ok, pid } = await this.ask('/health').catch(() => ({}))
         if (ok) waiting.delete(pid)
         return waiting.size === 0
       },
@@ -85,7 +85,7 @@ class Shop {
     )
     await this.#write()
     const acknowledged = [...this.#acknowledged]
-    const found = new Set(await this.#ask('/orders'))
+    const found = new Set(await this.ask('/orders'))
     expect(acknowledged.filter(order => !found.has(order))).to.deep.equal([])
   }
 
@@ -120,11 +120,11 @@ class Shop {
 
   async #write(): Promise<void> {
     const order = String(this.#sent++)
-    await this.#ask(`/orders/${order}`)
+    await this.ask(`/orders/${order}`)
     this.#acknowledged.push(order)
   }
 
-  async #ask(path: string) {
+  async ask(path: string) {
     const options = { host: '127.0.0.1', port: this.#port, path, agent: false, signal: AbortSignal.timeout(40_000) }
     const response = await new Promise<IncomingMessage>((resolve, reject) => get(options, resolve).on('error', reject))
     const body = await text(response)
@@ -183,10 +183,14 @@ export function describePm2(): void {
       await shop.start()
     })
 
-    it('reloads a lone peer with a directory', async () => {
-      await shop.configure({ instances: 1 }, { VIVARIUM_JOIN: '', VIVARIUM_PEER_PORT: '', VIVARIUM_SECRET: '' })
-      await shop.start()
-      await shop.underLoad('reload shop')
-    })
+    for (const [name, settings] of Object.entries({ "PM2's defaults": {}, 'the shipped settings': shipped }))
+      it(`reloads a lone peer with a directory and ${name}, which begins with the stored values`, async () => {
+        const alone = { VIVARIUM_JOIN: '', VIVARIUM_PEER_PORT: '', VIVARIUM_SECRET: '', SETTINGS: '1' }
+        await shop.configure({ ...settings, instances: 1 }, alone)
+        await shop.start()
+        await shop.ask('/store')
+        await shop.underLoad('reload shop', 'reload shop')
+        expect(await shop.ask('/first')).to.deep.equal([true, true])
+      })
   })
 }
