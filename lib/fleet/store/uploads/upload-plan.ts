@@ -56,13 +56,18 @@ export function isBaseDue(uploads: UploadFacts['uploads'], baseAgeMs: number, ma
 }
 
 /**
- * For a store that does not tell its free space, where only the former backup holds room for the next base. While that
- * is too small, changes that only replace data wait for the base. So room for two and a half backups is enough.
+ * For a store that does not tell its free space. Unless the next base is known to have room, changes that only replace
+ * data wait for it. So room for two and a half backups is enough.
  * @param total of the latest backup with these changes
+ * @param room a full store frees `formerBytes` for a base, and has held `knownBytes` at one time
  */
-export function mustAwaitBase(total: number, nextBaseBytes: number, formerBytes: number): boolean {
-  const replaced = total - nextBaseBytes
-  return formerBytes < 1.125 * nextBaseBytes && replaced > Math.max(REPLACED.min, REPLACED.share * nextBaseBytes)
+export function mustAwaitBase(
+  total: number,
+  nextBaseBytes: number,
+  room: { readonly formerBytes: number; readonly knownBytes: number },
+): boolean {
+  if (room.formerBytes >= 1.125 * nextBaseBytes || room.knownBytes >= total + nextBaseBytes) return false
+  return total - nextBaseBytes > Math.max(REPLACED.min, REPLACED.share * nextBaseBytes)
 }
 
 /** Changes can follow a base at the limit too, so that deletes are stored. */

@@ -1,5 +1,7 @@
 /** Nothing optional stops a backup or a start: no copy, no history, no clean-up. */
 import { ZnodeHistoryService } from '../../../../../lib/host/feeds/znode-history.ts'
+import { op } from '../../../../../lib/index.ts'
+import { NEVER_ABORTS } from '../../../../../lib/platform/waits.ts'
 import { replaceMethod } from '../../../mutants/mutant.ts'
 import { backupsNow } from '../checkers/backups-now.ts'
 import { makesProgress } from '../checkers/progress.ts'
@@ -126,6 +128,47 @@ export const fullStoreStories: readonly ProgressStory[] = [
         const written = zk.set(`/${at % count}`, fleet.random.bytes(bytes), { upsert: true, timeout: 15_000 })
         await written.catch(() => fleet.check(ROW, `write ${at} is not stored`))
         if (at % (2 * count) === count - 1) await fleet.pass(4000)
+      }
+    },
+  },
+  {
+    name: `${ROW}: with ample room, rewrites of one large value wait for few bases`,
+    mutants: [{ file: UPLOADER, from: 'listedBytes + bytes', to: '0' }],
+    async play(fleet) {
+      await beginIdle(fleet, 1)
+      const zk = await fleet.leader.machine.client<Uint8Array>({})
+      let withoutChanges = 0
+      for (let at = 0; at < 20; at++) {
+        await zk.set('/large', fleet.random.bytes(100_000), { upsert: true })
+        if (!(await backupsNow(fleet).uploaded(NEVER_ABORTS))!.hasChanges) withoutChanges += 1
+      }
+      fleet.check(ROW, withoutChanges > 5 && `${withoutChanges} of 20 writes have waited for a base`)
+    },
+  },
+  {
+    name: `${ROW}: a base goes out beside slow rewrites, so that none of them waits for it`,
+    mutants: [{ file: UPLOADER, from: 'this.#mustAwaitBase(bytesOf(uploads) - this.#nextBaseBytes) ||', to: '' }],
+    async play(fleet) {
+      const [count, bytes] = [60, 20_000]
+      fleet.store.maxBytes = 256 * 1024
+      limitBytes(fleet.store, Number.POSITIVE_INFINITY)
+      await beginIdle(fleet, 1)
+      const first = await fleet.leader.machine.client<Uint8Array>({})
+      await first.multi(Array.from({ length: count / 2 }, (_, at) => op.create(`/${at}`, fleet.random.bytes(bytes))))
+      await first.multi(
+        Array.from({ length: count / 2 }, (_, at) => op.create(`/${count / 2 + at}`, fleet.random.bytes(bytes))),
+      )
+      // The stop leaves a base of the whole tree, and a former backup of the same size.
+      await fleet.pass(20_000)
+      await first.create('/last')
+      await restarts(fleet, ROW)
+      const zk = await fleet.leader.machine.client<Uint8Array>({})
+      for (let at = 0; at < count / 2; at++) {
+        const began = fleet.time.now()
+        await zk.set(`/${at}`, fleet.random.bytes(bytes))
+        const ms = Math.round(fleet.time.now() - began)
+        fleet.check(ROW, ms > 1500 && `write ${at} has taken ${ms} ms`)
+        await fleet.pass(1000)
       }
     },
   },
