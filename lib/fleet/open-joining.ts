@@ -82,9 +82,8 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const { incarnation, acceptor, memberConfig } = await new MemberConfigSearch(opening).run()
     const { id, list } = memberConfig
     const storage = location.storage(id, incarnation)
-    store?.prepareHistory(storage)
     const options = { ...given, id, config: list, storage, transport: listener }
-    const peer = await open({ ...options, foundLists })
+    const peer = await open({ ...options, foundLists, recordedHistory: store?.recordedHistory })
     peer.host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
     const own = { id, incarnation, volatile: location.volatile, process: store?.process, node: store?.node }

@@ -5,15 +5,16 @@
  * - An installed snapshot replaces it by the history that came with the snapshot, or by an empty one.
  */
 
-import { hasShape, isText, listOf } from '../model/members/member-list.ts'
+import { hasShape, isText } from '../model/members/member-list.ts'
 import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.ts'
 import { coverageAfter, type KeptSubtree } from '../model/tree/history-coverage.ts'
-import type {
-  HistoryImage,
-  HistoryPiece,
-  PieceSummary,
-  ReplacedQuery,
-  ReplacedZnode,
+import {
+  type HistoryImage,
+  type HistoryPiece,
+  type PieceSummary,
+  type ReplacedQuery,
+  type ReplacedZnode,
+  STORED_HISTORY_BYTES,
 } from '../model/tree/history-piece.ts'
 import type { Zxid } from '../model/zxid.ts'
 
@@ -42,8 +43,23 @@ export function historyLimits({ paths = ['/'], ...numbers }: HistoryKept): Histo
 /** The history that the members of a fleet keep between them. */
 export type FleetHistory = Pick<HistoryLimits, 'paths' | 'ageMs'>
 
+export const NO_HISTORY: FleetHistory = { paths: [], ageMs: 0 }
+
+/** All their paths, for the longest time. Undefined if they have no path. */
+export function joinHistories(all: readonly (FleetHistory | undefined)[]): FleetHistory | undefined {
+  const paths = [...new Set(all.flatMap(each => each?.paths ?? []))].sort()
+  return paths.length === 0 ? undefined : { paths, ageMs: Math.max(...all.map(each => each?.ageMs ?? 0)) }
+}
+
+/** The limits of a member that also keeps the history of the others. Its own numbers hold, if it has any. */
+export function limitsWithOthers(own: HistoryLimits | undefined, { paths, ageMs }: FleetHistory): HistoryLimits {
+  if (own === undefined) return historyLimits({ paths, ageMs: ageMs || undefined, bytes: STORED_HISTORY_BYTES })
+  return { ...own, paths: [...new Set([...own.paths, ...paths])] }
+}
+
 export function isFleetHistory(value: unknown): value is FleetHistory {
-  return hasShape(value, { paths: listOf(isText), ageMs: Number.isSafeInteger }, {})
+  const paths = (each: unknown) => Array.isArray(each) && each.every(isText)
+  return hasShape(value, { paths, ageMs: Number.isSafeInteger }, {})
 }
 
 export type { ReplacedQuery }
@@ -68,11 +84,13 @@ export interface ZnodeHistory {
    * @default snapshots and backups of this peer have no history
    */
   pieces?(after: Zxid): AsyncIterable<HistoryPiece>
+  /** @internal The member has no `historyKept`, so it answers no query. */
+  readonly isForOthers?: boolean | undefined
   /**
-   * @internal Only of a member without `historyKept`, which keeps a history for the store and for new members.
-   * Adds these paths from the zxid on, and returns all of them.
+   * @internal Sets the paths that a member keeps beside its own, for the store and for new members. A new path is
+   * recorded from the zxid on. Without any path, all states are deleted.
    */
-  readonly keepForOthers?: ((kept: FleetHistory, applied: Zxid) => readonly string[]) | undefined
+  readonly keepForOthers?: ((kept: FleetHistory, applied: Zxid) => void) | undefined
 }
 
 /** What a storage keeps of the history that came with a snapshot. */

@@ -36,7 +36,7 @@ export interface FleetHost extends MemberHost {
     readonly elections: Pick<ElectionWatch, 'discount'>
   }
   readonly znodeHistory: Pick<ZnodeHistoryService, 'image' | 'isForOthers'> | undefined
-  readonly memberOptions: Pick<MemberOptions, 'safe'>
+  readonly memberOptions: Pick<MemberOptions, 'safe' | 'recorded'>
   readonly hasStopped: boolean
   embeddedSessions(): ReadonlySet<SessionId>
   snapshot(): Promise<SnapshotReader>

@@ -66,7 +66,7 @@ export class ZnodeHistoryService {
     this.#generation += 1
   }
 
-  /** A snapshot has replaced the replica. */
+  /** A snapshot has replaced the replica, or the history is turned off. */
   restart(): void {
     this.#latest = new PieceWriter(this.#dependencies.store().limits)
     this.#writing = this.#writing.map(() => [])
@@ -76,16 +76,21 @@ export class ZnodeHistoryService {
 
   /** This peer has no `historyKept`, so it answers no query. */
   get isForOthers(): boolean {
-    return this.#dependencies.store().keepForOthers !== undefined
+    return this.#dependencies.store().isForOthers === true
   }
 
   get hasPaths(): boolean {
     return this.#dependencies.store().coverage?.length !== 0
   }
 
-  /** Returns all paths that the core has to report. Undefined if this peer has a history of its own. */
+  /** Returns all paths that the core has to report. Undefined if the storage keeps no history for others. */
   keepForOthers(kept: FleetHistory): readonly string[] | undefined {
-    return this.#dependencies.store().keepForOthers?.(kept, this.#dependencies.replica().zxid)
+    const { store, replica } = this.#dependencies
+    const { keepForOthers } = store()
+    if (keepForOthers === undefined) return undefined
+    keepForOthers(kept, replica().zxid)
+    if (!this.hasPaths) this.restart()
+    return store().coverage!.map(({ path }) => path)
   }
 
   /** Where the history begins. */

@@ -46,7 +46,7 @@ import { systemRandom } from '../../platform/random.ts'
 import type { Transport } from '../../platform/transport/transport.ts'
 import { type LogRetention, type ResolvedRetention, retentionNumbers } from '../../storage/log-retention.ts'
 import type { Storage } from '../../storage/storage.ts'
-import { type HistoryKept, historyNumbers } from '../../storage/znode-history.ts'
+import { type FleetHistory, type HistoryKept, historyNumbers } from '../../storage/znode-history.ts'
 import { type AuthOptions, authChecks, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.ts'
 import {
   type AutopilotOptions,
@@ -177,6 +177,8 @@ export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, Res
   readonly seeds?: (() => Promise<readonly string[]>) | undefined
   /** The committed lists that the store and other members had just before this peer opened. */
   readonly foundLists?: readonly DynamicConfig[]
+  /** The znode history in the store's record just before this peer opened. Undefined if it has read no record. */
+  readonly recordedHistory?: FleetHistory | undefined
   /** Replaces the probe of libuv's pool. Virtual time has no pool to wait for. */
   readonly poolSampler?: PoolSampler
   /** Settings that are allowed, but deserve a warning. */

@@ -8,7 +8,7 @@ import type { MemberLimits } from '../../core/protocol-options.ts'
 import { CRC_START, crcText, crcValue } from '../../model/crc32.ts'
 import { parseAs } from '../../model/members/member-list.ts'
 import type { OptionValues } from '../../platform/transport/report-frame.ts'
-import { type FleetHistory, historyLimits, isFleetHistory } from '../../storage/znode-history.ts'
+import { type FleetHistory, historyLimits, isFleetHistory, joinHistories } from '../../storage/znode-history.ts'
 import type { ResolvedPeerOptions } from './peer-options.ts'
 
 /** Undefined if the option does not apply to this peer. It is then compared with no other. */
@@ -108,7 +108,6 @@ export function safeOptionsOf(members: readonly OptionValues[]): SafeOptions {
   const longest = (name: Name) => Math.max(0, ...numbers(name))
   const shortest = (name: Name) => Math.min(...numbers(name).filter(value => value > 0))
   const histories = members.flatMap(({ historyKept }) => parseAs(isFleetHistory, `${historyKept ?? null}`) ?? [])
-  const paths = [...new Set(histories.flatMap(each => each.paths))].sort()
   return {
     core: {
       shortestTickMs: shortest('tickMs'),
@@ -121,7 +120,7 @@ export function safeOptionsOf(members: readonly OptionValues[]): SafeOptions {
     replaceAfterMs: longest('autopilot.replaceAfterMs'),
     storeBackupMs: shortest('storeBackupMs'),
     storeCopies: !has('storeCopies', true) ? 'none' : has('storeCopies', false) ? 'some' : 'all',
-    historyKept: histories.length === 0 ? undefined : { paths, ageMs: Math.max(...histories.map(each => each.ageMs)) },
+    historyKept: joinHistories(histories),
   }
 }
 

@@ -54,6 +54,8 @@ export interface LevelStorageOptions extends LogRetention {
   readonly opener?: string | undefined
   /** Keeps the znode history. @default none; that of an earlier run is deleted */
   readonly historyKept?: HistoryKept | undefined
+  /** @internal Without `historyKept`, it has a history with `keepForOthers`. */
+  readonly keepsHistoryForOthers?: boolean | undefined
   /** LevelDB begins a new write-ahead file after so many bytes. Default 4 MiB. */
   readonly writeBufferBytes?: number
   /** Changed znodes are packed in the background once they have so many bytes. Default 8 MiB. */
@@ -183,9 +185,9 @@ export class ComponentOpener {
     { checkpoint }: TreeStore,
     warnings: string[],
   ): Promise<LevelZnodeHistory | undefined> {
-    const { historyKept } = this.#options
-    if (historyKept !== undefined) {
-      const limits = historyLimits(historyKept)
+    const { historyKept, keepsHistoryForOthers } = this.#options
+    if (historyKept !== undefined || keepsHistoryForOthers) {
+      const limits = historyKept && historyLimits(historyKept)
       return LevelZnodeHistory.open(location, incarnation, checkpoint, limits, message => warnings.push(message))
     }
     await deleteZnodeHistory(location)

@@ -1,25 +1,22 @@
 /** The znode history of a peer in memory. */
 import { piecesFor, statesIn } from '../../model/codec/history-piece.ts'
 import { coverageAfter, type KeptSubtree } from '../../model/tree/history-coverage.ts'
-import {
-  type HistoryImage,
-  type HistoryPiece,
-  type ReplacedZnode,
-  STORED_HISTORY_BYTES,
-} from '../../model/tree/history-piece.ts'
+import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.ts'
 import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.ts'
 import type { SnapshotHeader } from '../storage.ts'
 import {
   adopted,
-  type FleetHistory,
   type HistoryLimits,
-  historyLimits,
+  limitsWithOthers,
+  NO_HISTORY,
   outdated,
   type ReplacedQuery,
   type ZnodeHistory,
 } from '../znode-history.ts'
 
 export class MemoryZnodeHistory implements ZnodeHistory {
+  /** @internal */
+  readonly isForOthers: boolean
   /** @internal */
   readonly keepForOthers: ZnodeHistory['keepForOthers']
   limits: HistoryLimits
@@ -30,11 +27,16 @@ export class MemoryZnodeHistory implements ZnodeHistory {
   /** In the order of zxids. */
   #pieces: HistoryPiece[] = []
 
-  /** @param limits without them, it has no paths until `keepForOthers` */
-  constructor(limits: HistoryLimits | undefined) {
-    this.limits = limits ?? historyLimits({ paths: [], bytes: STORED_HISTORY_BYTES })
+  constructor(own: HistoryLimits | undefined, keepsForOthers = false) {
+    this.isForOthers = own === undefined
+    this.limits = limitsWithOthers(own, NO_HISTORY)
     this.coverage = coverageAfter([], this.limits.paths, ZERO)
-    if (limits === undefined) this.keepForOthers = (kept, applied) => this.#addPaths(kept, applied)
+    if (!keepsForOthers) return
+    this.keepForOthers = (kept, applied) => {
+      this.limits = limitsWithOthers(own, kept)
+      this.coverage = coverageAfter(this.coverage, this.limits.paths, later(applied, this.#installed))
+      if (this.coverage.length === 0) this.#pieces = []
+    }
   }
 
   get since(): Zxid {
@@ -42,6 +44,7 @@ export class MemoryZnodeHistory implements ZnodeHistory {
   }
 
   add(replaced: readonly HistoryPiece[], now: number): void {
+    if (this.coverage.length === 0) return
     this.#pieces = this.#pieces.concat(replaced)
     const gone = this.#pieces.splice(0, outdated(this.#pieces, this.limits, now))
     this.#since = gone.at(-1)?.last ?? this.#since
@@ -54,15 +57,6 @@ export class MemoryZnodeHistory implements ZnodeHistory {
     this.#since = since
     this.coverage = coverage
     this.#pieces = coverage.length === 0 ? [] : [...pieces]
-  }
-
-  /** It drops no path, since a member may not have heard of all others yet. */
-  #addPaths({ paths, ageMs }: FleetHistory, applied: Zxid): readonly string[] {
-    const at = later(applied, this.#installed)
-    if (this.coverage.length === 0) this.#since = at
-    this.limits = { ...this.limits, ageMs, paths: [...new Set([...this.limits.paths, ...paths])] }
-    this.coverage = coverageAfter(this.coverage, this.limits.paths, at)
-    return this.limits.paths
   }
 
   async *pieces(after: Zxid): AsyncIterable<HistoryPiece> {

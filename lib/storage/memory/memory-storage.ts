@@ -57,7 +57,7 @@ export interface MemoryStorageOptions extends LogRetention {
   readonly incarnation?: string
   /** Keeps the znode history. @default none */
   readonly historyKept?: HistoryKept | undefined
-  /** @internal Without `historyKept`, its history has `keepForOthers`. */
+  /** @internal Its history has `keepForOthers`. */
   readonly keepsHistoryForOthers?: boolean | undefined
 }
 
@@ -88,7 +88,7 @@ export class MemoryStorage implements Storage {
     this.#identity = { ensemble, peer, incarnation: incarnation ?? randomBytes(16).toString('hex') }
     this.#retention = resolveRetention(retention)
     if (historyKept || keepsHistoryForOthers)
-      this.znodeHistory = new MemoryZnodeHistory(historyKept && historyLimits(historyKept))
+      this.znodeHistory = new MemoryZnodeHistory(historyKept && historyLimits(historyKept), keepsHistoryForOthers)
   }
 
   async open(): Promise<Recovered> {

@@ -151,7 +151,8 @@ export class VirtualPeer {
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
       const inMemory = options.dataDir === ':memory:'
-      const history = { historyKept: resolved.historyKept, keepsHistoryForOthers: inMemory && Boolean(resolved.store) }
+      const { historyKept, store } = resolved
+      const history = { historyKept, keepsHistoryForOthers: store && (inMemory || historyKept === undefined) }
       const location = async () => this.disk.location(process, inMemory, history)
       const waiting = (cause: HealthCause): void => {
         this.waitsFor = cause

@@ -156,6 +156,7 @@ export class VirtualStorage implements Storage {
         since: history.since,
         coverage: history.coverage,
         limits: history.limits,
+        isForOthers: history.isForOthers,
         keepForOthers: history.keepForOthers,
         pieces: after => history.pieces(after),
         read: query => this.#readEach(() => history.read(query)),

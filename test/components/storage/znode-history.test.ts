@@ -9,7 +9,7 @@ import type { ReplacedZnode, SessionId, ZnodeHistory, Zxid } from '../../../lib/
 import { LevelZnodeHistory } from '../../../lib/storage/level/history/level-znode-history.ts'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
-import { historyLimits } from '../../../lib/storage/znode-history.ts'
+import { historyLimits, NO_HISTORY } from '../../../lib/storage/znode-history.ts'
 import { changes, codeOf, proposals, znode } from '../../../lib/testing/compliance/storage-values.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
@@ -266,5 +266,30 @@ describe('the directory of a history', () => {
     const fourth = await open(5, 2)
     expect([fourth.since, await all(fourth)]).to.deep.equal([zxid(1, 5), []])
     await fourth.close()
+  })
+})
+
+describe('the history that a disk keeps for other members', () => {
+  it('A39: outlasts a restart, and leaves no file behind when no member wants it', async () => {
+    const dataDir = testFolder()
+    const states = () => readdirSync(join(dataDir, 'history')).filter(name => /\.states$|^spare$/.test(name))
+    const open = async () => {
+      const storage = new LevelStorage({ ...peer, dataDir, keepsHistoryForOthers: true })
+      await storage.open()
+      return storage
+    }
+    const first = await open()
+    await first.append(proposals(ZERO, 1, 10))
+    await first.checkpoint(changes(zxid(1, 1), []))
+    first.znodeHistory!.keepForOthers!({ paths: ['/a'], ageMs: 1e9 }, zxid(1, 2))
+    await first.checkpoint({ ...changes(zxid(1, 3), []), replaced: piecesOf([replaced('/a', 3)]) })
+    await first.close()
+
+    const second = await open()
+    expect(second.znodeHistory!.coverage).to.deep.equal([{ path: '/a', since: zxid(1, 2) }])
+    expect([places(await read(second, '/a', ZERO)), states().length]).to.deep.equal([['/a 0x100000003'], 1])
+    second.znodeHistory!.keepForOthers!(NO_HISTORY, zxid(1, 3))
+    await second.close()
+    expect(states()).to.deep.equal([])
   })
 })

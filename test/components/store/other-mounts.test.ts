@@ -169,7 +169,8 @@ describe('a process whose lock cannot be seen', function () {
       await until('it has answered', () => !existsSync(inLock('asked')))
       const pipe = join(store, 'pipe')
       execFileSync('mkfifo', [pipe])
-      const threads = Array.from({ length: Number(process.env.UV_THREADPOOL_SIZE ?? 4) }, () => open(pipe))
+      const { UV_THREADPOOL_SIZE = 4 } = process.env
+      const threads = Array.from({ length: Number(UV_THREADPOOL_SIZE) }, () => open(pipe))
       // Its timers run, so no stall shows.
       for (let second = 0; second < 2; second++) {
         now += SILENT_MS / 2

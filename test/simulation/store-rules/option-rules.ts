@@ -68,41 +68,34 @@ function withOlderLeader(when: string, mutant: SourceChange): RuleTest {
   }
 }
 
-/** No member has the option any more. */
-function turnedOff(when: string, runsMs: number, mutant: SourceChange): RuleTest {
-  return {
-    when,
-    instances: 0,
-    mutant: [mutant],
-    async play(fleet, run) {
-      await change(await add(fleet, run, KEEPS), 'a', 'b')
-      await fleet.stop(fleet.wanted)
-      const other = await add(fleet, run, {})
-      await fleet.pass(runsMs)
-      await change(other, 'c')
-      if (runsMs > 0) killAll(fleet)
-      else await other.stop()
-      await requireHistory(fleet, run, '')
-    },
-  }
+/** The first instance. Its base has a history, and is so large that only changes follow it. */
+async function withBase(fleet: StoredFleet, run: RuleRun, options: Partial<PeerOptions>): Promise<Instance> {
+  const keeper = await add(fleet, run, options)
+  await change(keeper, 'a')
+  await keeper.zk!.create('/large', Buffer.from(fleet.random.bytes(30_000)).toString('hex'))
+  await fleet.pass(2 * BACKUP_MS)
+  return keeper
 }
 
 export const optionRules = {
   'A39: the store has the history while any member keeps one': [
     withOlderLeader('a leader records it for others', {
       file: MEMBERS,
-      from: 'if (this.safe.historyKept)',
-      to: 'if (false)',
+      from: 'if (kept !== undefined &&',
+      to: 'if (false &&',
     }),
     withOlderLeader('a restore keeps it', {
       file: 'lib/fleet/store/restoration.ts',
-      from: 'this.#store.prepareHistory(storage)',
-      to: '',
+      from: 'if (kept !== undefined)',
+      to: 'if (false)',
     }),
     {
       when: 'a new member keeps it before it has heard of the option',
       instances: 0,
-      mutant: [{ file: 'lib/fleet/open-joining.ts', from: 'store?.prepareHistory(storage)', to: '' }],
+      mutant: [
+        { file: 'lib/fleet/open-joining.ts', from: 'store?.recordedHistory', to: 'undefined' },
+        { file: MEMBERS, from: 'options: this.#own, history }', to: 'options: this.#own }' },
+      ],
       async play(fleet, run) {
         await change(await add(fleet, run, KEEPS), 'a', 'b')
         killAll(fleet)
@@ -114,31 +107,93 @@ export const optionRules = {
       },
     },
     {
-      when: 'a leader with a disk and without the option leaves no history with a gap',
+      when: 'a leader with a disk and without the option',
       instances: 0,
       setting: { hasDisks: true },
-      mutant: [{ file: UPLOADER, from: 'host.znodeHistory === undefined && after && isWanted', to: 'false' }],
+      mutant: [{ file: 'lib/testing/virtual/virtual-peer.ts', from: '|| historyKept === undefined', to: '' }],
       async play(fleet, run) {
-        const keeper = await add(fleet, run, KEEPS)
-        // The base is large enough that changes follow it.
-        await keeper.zk!.create('/large', Buffer.from(fleet.random.bytes(30_000)).toString('hex'))
-        await change(keeper, 'a')
-        await fleet.pass(2 * BACKUP_MS)
+        const keeper = await withBase(fleet, run, KEEPS)
         const other = await add(fleet, run, {})
         await keeper.zk!.leave()
         await keeper.stop()
         await change(other, 'b', 'c')
         await fleet.pass(BACKUP_MS)
         killAll(fleet)
+        await requireHistory(fleet, run, 'abc')
+      },
+    },
+    {
+      when: 'a leader in memory with other paths',
+      instances: 0,
+      mutant: [{ file: 'lib/storage/znode-history.ts', from: '...own.paths, ...paths', to: '...own.paths' }],
+      async play(fleet, run) {
+        await add(fleet, run, { historyKept: { paths: ['/flags'] } })
+        await fleet.pass(2 * BACKUP_MS)
+        await change(await add(fleet, run, KEEPS), 'a', 'b')
+        killAll(fleet)
+        await requireHistory(fleet, run, 'ab')
+      },
+    },
+    {
+      when: 'a standby records it for another standby, and deletes it after that one has left',
+      instances: 4,
+      mutant: [{ file: MEMBERS, from: 'if (isNews)', to: 'if (false)' }],
+      async play(fleet, run) {
+        const others = [...fleet.wanted]
+        const [keeper] = fleet.add(1, KEEPS)
+        await run.until('it serves', () => keeper!.zk?.health().ok === true)
+        await change(keeper!, 'a')
+        const haveIt = async () => {
+          const images = others.map(({ machine: { host } }) => host!.znodeHistory?.image(host!.core.replica.zxid, 1e6))
+          return (await Promise.all(images)).filter(image => image?.pieces.length).length
+        }
+        await fleet.pass(100)
+        fleet.check(RULE, (await haveIt()) < others.length && 'a member lacks the history')
+        await keeper!.stop()
+        await fleet.pass(OPTIONS_KEPT_MS + 5000)
+        fleet.check(RULE, (await haveIt()) > 0 && 'a member still has the history')
+      },
+    },
+    {
+      when: 'and no longer for a path that all have dropped',
+      instances: 0,
+      mutant: [{ file: UPLOADER, from: '&& this.#storedCoverage !== undefined', to: '' }],
+      async play(fleet, run) {
+        const keeper = await withBase(fleet, run, KEEPS)
+        const other = await add(fleet, run, { historyKept: { paths: ['/flags'] } })
+        await keeper.stop()
+        await fleet.pass(OPTIONS_KEPT_MS + 5000)
+        await change(other, 'b')
+        killAll(fleet)
         await requireHistory(fleet, run, '')
       },
     },
-    turnedOff('and a minute longer', OPTIONS_KEPT_MS + 5000, {
-      file: UPLOADER,
-      from: '&& !isWanted)',
-      to: '&& false)',
-    }),
-    turnedOff('and not after the last stop', 0, { file: UPLOADER, from: '!host.hasStopped &&', to: '' }),
+    {
+      when: 'and a minute longer, after which a base deletes it',
+      instances: 0,
+      mutant: [{ file: UPLOADER, from: 'this.#context.host.znodeHistory === undefined &&', to: 'false &&' }],
+      async play(fleet, run) {
+        const keeper = await withBase(fleet, run, KEEPS)
+        await add(fleet, run, {})
+        await keeper.stop()
+        await fleet.pass(OPTIONS_KEPT_MS + 10_000)
+        killAll(fleet)
+        await requireHistory(fleet, run, '')
+      },
+    },
+    {
+      when: 'and not after the last stop',
+      instances: 0,
+      mutant: [{ file: UPLOADER, from: '&& host.hasStopped &&', to: '&& false &&' }],
+      async play(fleet, run) {
+        await change(await add(fleet, run, KEEPS), 'a', 'b')
+        await fleet.stop(fleet.wanted)
+        const other = await add(fleet, run, {})
+        await change(other, 'c')
+        await other.stop()
+        await requireHistory(fleet, run, '')
+      },
+    },
   ],
 
   'A39: the safe value of an option holds whichever member leads': [

@@ -3,6 +3,7 @@
  * A new leader keeps those of the record for a minute, in which the other members link or restart.
  */
 import { OPTIONS_KEPT_MS } from '../../../host/members/member-options.ts'
+import { joinHistories } from '../../../storage/znode-history.ts'
 import type { FleetRecord } from '../record.ts'
 import type { StoreContext } from '../store-task.ts'
 
@@ -23,7 +24,7 @@ export function recordedOptions({ host }: StoreContext, base: FleetRecord | unde
     sessionMs,
     hasClientPort: safe.leasesOutlive,
     keepsCopies: safe.storeCopies === 'some' || inherited?.keepsCopies,
-    historyKept: safe.historyKept ?? inherited?.historyKept,
+    historyKept: joinHistories([safe.historyKept, inherited?.historyKept]),
     replaceAfterMs: hasDisks ? Math.max(safe.replaceAfterMs, inherited?.replaceAfterMs ?? 0) : undefined,
   }
 }

@@ -1,15 +1,16 @@
 /**
  * The znode history in a store. It is the appendix of an upload, so it takes no request of its own.
  * - A base has the whole history. Changes have what they add to it, and no appendix if that is nothing.
+ * - A subtree is complete only through the appendices that name it, since the members' paths may change.
  * - Changes may begin before the layer that they follow, since they go on during the upload of a base.
  */
 import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.ts'
 import { piecesAfter, piecesOf } from '../../../model/codec/history-piece.ts'
 import { ZooKeeperError } from '../../../model/errors.ts'
-import { coveredSince } from '../../../model/tree/history-coverage.ts'
+import { coverageAfter, coveredSince } from '../../../model/tree/history-coverage.ts'
 import type { HistoryImage, ReplacedZnode } from '../../../model/tree/history-piece.ts'
 import { sessionOf, type Znode } from '../../../model/tree/znode.ts'
-import { isAfter, type Zxid } from '../../../model/zxid.ts'
+import { isAfter, later, type Zxid } from '../../../model/zxid.ts'
 import { UNREADABLE } from '../../../store/backup-parts.ts'
 
 const CHUNK_BYTES = 128 * 1024
@@ -17,6 +18,16 @@ const CHUNK_BYTES = 128 * 1024
 export function* appendixOf(image: HistoryImage): Generator<Uint8Array> {
   const bytes = encodeHistory(image)
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES)
+}
+
+function joined(former: HistoryImage, next: HistoryImage, after: Zxid): HistoryImage {
+  const paths = next.coverage.map(({ path }) => path)
+  const coverage = coverageAfter(former.coverage, paths, after).map(({ path, since }) => {
+    // A leader that has joined later continues the earlier layers, unless it lacks changes since the last one.
+    const recorded = coveredSince(next.coverage, path, true)!
+    return { path, since: isAfter(recorded, after) ? later(recorded, since) : since }
+  })
+  return { since: former.since, coverage, pieces: [...former.pieces, ...piecesAfter(next.pieces, after)] }
 }
 
 /** Adds up the appendices of the layers of one backup. */
@@ -44,7 +55,7 @@ export class StoredHistory {
     if (bytes.length === 0) return
     const [former, next] = [this.image, decodeHistory(bytes)]
     const continues = former !== undefined && after !== undefined && !isAfter(next.since, after)
-    this.image = continues ? { ...former, pieces: [...former.pieces, ...piecesAfter(next.pieces, after)] } : next
+    this.image = continues ? joined(former, next, after) : next
   }
 
   /** Lazy, so that it can follow the layers from which it is read. */

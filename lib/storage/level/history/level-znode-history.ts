@@ -3,6 +3,7 @@
  * - It is written before the checkpoint that it belongs to. The next start drops what the checkpoint does not cover,
  *   and replaying the log restores it.
  * - It belongs to one generation of the tree. A snapshot replaces it. It is reset after a gap, a repair or damage.
+ * - Without limits of its own, it keeps the paths of its last run until `keepForOthers` names others.
  * - A peer can run without it, so its tables are not verified at a start.
  */
 
@@ -16,6 +17,7 @@ import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../../model/t
 import type { ReplicaChanges } from '../../../model/tree/replica-image.ts'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.ts'
 import {
+  removeFile,
   removeFolder,
   renameEntry,
   syncDirectory,
@@ -23,7 +25,16 @@ import {
   unlessMissing,
   withFile,
 } from '../../../platform/files/durable-file.ts'
-import { adopted, type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.ts'
+import {
+  adopted,
+  type FleetHistory,
+  type HistoryLimits,
+  limitsWithOthers,
+  NO_HISTORY,
+  outdated,
+  type ReplacedQuery,
+  type ZnodeHistory,
+} from '../../znode-history.ts'
 import type { SizedRange } from '../leveldb/compactor.ts'
 import { clearSlowly, type Database, openDatabase, writeBatch } from '../leveldb/database.ts'
 import { allKeys } from '../leveldb/keys.ts'
@@ -57,17 +68,21 @@ export function deleteZnodeHistory(location: string): Promise<void> {
 
 export class LevelZnodeHistory implements ZnodeHistory {
   readonly #database: Database
-  readonly limits: HistoryLimits
+  readonly isForOthers: boolean
+  limits: HistoryLimits
   coverage: readonly KeptSubtree[] = []
   readonly #incarnation: string
   #since: Zxid
+  /** Of the last snapshot, which the replica gets only after the storage, or of the checkpoint at the start. */
+  #installed: Zxid
   #pieces: StoredPiece[] = []
 
-  private constructor(database: Database, limits: HistoryLimits, incarnation: string, since: Zxid) {
+  private constructor(database: Database, limits: HistoryLimits | undefined, incarnation: string, since: Zxid) {
     this.#database = database
-    this.limits = limits
+    this.isForOthers = limits === undefined
+    this.limits = limitsWithOthers(limits, NO_HISTORY)
     this.#incarnation = incarnation
-    this.#since = since
+    this.#since = this.#installed = since
   }
 
   /** @param warn gets the reason when an unreadable history is replaced by an empty one */
@@ -75,7 +90,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     location: string,
     incarnation: string,
     checkpoint: TreePosition,
-    limits: HistoryLimits,
+    limits: HistoryLimits | undefined,
     warn: (message: string) => void,
   ): Promise<LevelZnodeHistory> {
     const folder = path.join(location, NAME)
@@ -108,11 +123,19 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return [{ ...allPieces, liveBytes }]
   }
 
+  /** As in `ZnodeHistory`. Only the next `add` changes the disk. */
+  keep(kept: FleetHistory, applied: Zxid): void {
+    this.limits = limitsWithOthers(undefined, kept)
+    this.coverage = coverageAfter(this.coverage, kept.paths, later(applied, this.#installed))
+  }
+
   /** Called before the checkpoint is written. */
-  async add({ replaced = [], zxid, time }: ReplicaChanges): Promise<void> {
-    const added = await writePieces(this.#database.location, replaced)
+  async add({ replaced = [], zxid, time }: Pick<ReplicaChanges, 'replaced' | 'zxid' | 'time'>): Promise<void> {
+    const isOff = this.coverage.length === 0
+    if (isOff && this.#pieces.length === 0) return
+    const added = await writePieces(this.#database.location, isOff ? [] : replaced)
     this.#pieces = this.#pieces.concat(added)
-    const gone = this.#pieces.splice(0, outdated(this.#pieces, this.limits, time))
+    const gone = this.#pieces.splice(0, isOff ? this.#pieces.length : outdated(this.#pieces, this.limits, time))
     // Advance `since` first, so that readers do not take the released files for damage.
     this.#since = later(this.#since, gone.at(-1)?.last ?? this.#since)
     await this.#save(zxid, added, gone)
@@ -122,11 +145,11 @@ export class LevelZnodeHistory implements ZnodeHistory {
   async restart(snapshot: TreePosition, image?: HistoryImage): Promise<void> {
     const { generation, zxid } = snapshot
     const { since, coverage, pieces } = adopted(image, this.limits, snapshot)
-    this.#since = zxid
+    this.#since = this.#installed = zxid
     this.#pieces = []
     await clearSlowly(this.#database, [allKeys], () => false)
-    await releaseOtherFiles(this.#database.location, [])
-    const stored = await writePieces(this.#database.location, pieces)
+    await this.#releaseFiles()
+    const stored = await writePieces(this.#database.location, coverage.length === 0 ? [] : pieces)
     const label = historyLabel(this.#incarnation, generation)
     await writeBatch(this.#database, [
       label,
@@ -135,7 +158,8 @@ export class LevelZnodeHistory implements ZnodeHistory {
       ...stored.map(pieceOperation),
     ])
     this.#since = since
-    this.coverage = coverage
+    // `keep` may have changed the paths meanwhile.
+    this.coverage = coverageAfter(coverage, this.limits.paths, zxid)
     this.#pieces = stored
   }
 
@@ -179,8 +203,9 @@ export class LevelZnodeHistory implements ZnodeHistory {
     const range = await readRange(this.#database)
     if (isAfter(zxid, range.until) || isAfter(range.since, zxid)) return false
     this.#since = range.since
-    this.coverage = coverageAfter(await readCoverage(this.#database), this.limits.paths, zxid)
-    await writeBatch(this.#database, [coverageOperation(this.coverage)])
+    const former = await readCoverage(this.#database)
+    if (this.isForOthers) this.limits = { ...this.limits, paths: former.map(({ path }) => path) }
+    this.coverage = coverageAfter(former, this.limits.paths, zxid)
     for await (const { pieces, deletions } of formerPieces(this.#database)) {
       const stored = await writePieces(this.#database.location, pieces)
       await writeBatch(this.#database, [...deletions, ...stored.map(pieceOperation)])
@@ -197,9 +222,15 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   /** Updates the index in one batch, then releases the files that the index does not refer to. */
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
-    const range = rangeOperation(this.#since, until)
-    await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])
+    const extent = [rangeOperation(this.#since, until), coverageOperation(this.coverage)]
+    await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), ...extent])
+    await this.#releaseFiles()
+  }
+
+  async #releaseFiles(): Promise<void> {
     await releaseOtherFiles(this.#database.location, this.#pieces)
+    // Earlier values may be secrets.
+    if (this.limits.paths.length === 0) await removeFile(path.join(this.#database.location, SPARE))
   }
 }
 
