@@ -146,7 +146,8 @@ describe('healthHandler', function () {
     it('stays ready only for the causes that sound members share', async () => {
       const all = (await answers([healthOf([]), ...healthCodes.map(blocked)])).split(' ').slice(1)
       const passed = healthCodes.filter((_, index) => all[index] === '200')
-      expect(passed).to.have.members(['no-quorum', 'majority-lost', 'catching-up', 'cut-off'])
+      const withoutLease = ['store-unavailable', 'store-full', 'store-waits']
+      expect(passed).to.have.members(['no-quorum', 'majority-lost', 'catching-up', 'cut-off', ...withoutLease])
       const cutOff = warningCause('cut-off', 'cut off')
       const closing = healthOf([blockingCause('not-running', 'closing'), cutOff])
       expect(await answers([healthOf([]), healthOf([cutOff]), closing])).to.equal('200 200 503')

@@ -2,6 +2,7 @@ import { expect } from 'chai'
 import { Tunnels } from '../../../../lib/host/clients/tunnels.ts'
 import type { JoinRequestHandler } from '../../../../lib/host/links/link-handshake.ts'
 import type { PeerHost } from '../../../../lib/host/peer-host.ts'
+import { blockingCause, type HealthCause } from '../../../../lib/model/health-causes.ts'
 import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
 import { refusalIn } from '../../../../lib/platform/transport/handshake.ts'
 import type { Connection } from '../../../../lib/platform/transport/transport.ts'
@@ -13,14 +14,16 @@ describe('a member with clients at its peer port', () => {
   const timers = new Map<number, () => void>()
   let answer: JoinRequestHandler
   let tunnels: Tunnels
+  let missingLease: { cause?: HealthCause }
 
   beforeEach(() => {
+    missingLease = {}
     const schedule = (ms: number, callback: () => void) => {
       timers.set(ms, callback)
       return () => timers.delete(ms)
     }
     const host = {
-      store: {},
+      store: { missingLease },
       options: { clock: { schedule } },
       core: { status: { appliedList: bootstrapIdField('own') } },
       links: { answerTunnels: (given: JoinRequestHandler) => (answer = given) },
@@ -48,6 +51,11 @@ describe('a member with clients at its peer port', () => {
     second.close()
     await moved
     expect(timers.size).to.equal(0)
+  })
+
+  it('refuses a client with the reason while the store keeps the fleet from its lease', async () => {
+    missingLease.cause = blockingCause('store-unavailable', 'the database is down')
+    expect(refusalIn((await client()).sent[0]!)).to.include('(store-unavailable): the database is down')
   })
 
   it('waits 1 s for a frozen client, and only once in a leave and its close', async () => {
