@@ -31,7 +31,7 @@ export class Cleaner {
   readonly #log: Compactor
   readonly #tree: Compactor
   readonly #journal: Compactor
-  readonly #history: Compactor | undefined
+  #history: Compactor | undefined
   readonly #lastRuns = { log: Promise.resolve(), tree: Promise.resolve() }
   /** The parts with a run that has not begun, and whether it is for a low disk. */
   readonly #waiting = new Map<Part, boolean>()
@@ -42,7 +42,6 @@ export class Cleaner {
     this.#log = new Compactor(components.directory.log, compactBytes)
     this.#tree = new Compactor(components.treeDatabase, compactBytes / 2)
     this.#journal = new Compactor(components.treeDatabase, compactBytes)
-    this.#history = components.znodeHistory && new Compactor(components.znodeHistory.index, compactBytes / 8)
   }
 
   /** Cleans in the background, after the previous run. */
@@ -92,7 +91,7 @@ export class Cleaner {
   }
 
   async #cleanTree(isLow: boolean): Promise<void> {
-    const { components, isReceiving, withTreeLock: exclusively } = this.#dependencies
+    const { components, isReceiving, withTreeLock: exclusively, compactBytes = COMPACT_BYTES } = this.#dependencies
     const { treeDatabase, tree, znodeHistory } = components
     // A reader keeps its files, so cleaning beside it first takes space. A low disk has none to spare.
     const stopped = () => this.#stopped() || isReceiving() || (isLow && tree.hasReaders)
@@ -112,6 +111,7 @@ export class Cleaner {
       more = bytesMax > 0 && !(await tree.pack(packStep, stopped, { bytesMax, isLow }))
       await this.#tree.compact(tree.sizedRanges(), { isLow: isLow || more, stopped, exclusively })
     }
+    if (znodeHistory?.index) this.#history ??= new Compactor(znodeHistory.index, compactBytes / 8)
     await this.#history?.compact(znodeHistory!.sizedRanges(), { isLow, stopped, exclusively })
     for (const database of [treeDatabase, znodeHistory?.index]) await database?.trimDiagnostics()
   }

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import type { HistoryKept, PeerId, Storage } from '../../../lib/index.ts'
 import { PieceWriter } from '../../../lib/model/codec/history-piece.ts'
+import { WHOLE_TREE } from '../../../lib/model/tree/history-coverage.ts'
 import { formatZxid, ZERO, zxid } from '../../../lib/model/zxid.ts'
-import type { ReplacedZnode, SessionId, ZnodeHistory, Zxid } from '../../../lib/storage/index.ts'
+import type { HistoryImage, ReplacedZnode, SessionId, ZnodeHistory, Zxid } from '../../../lib/storage/index.ts'
 import { LevelZnodeHistory } from '../../../lib/storage/level/history/level-znode-history.ts'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.ts'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.ts'
@@ -270,26 +271,67 @@ describe('the directory of a history', () => {
 })
 
 describe('the history that a disk keeps for other members', () => {
+  const open = async (dataDir: string) => {
+    const storage = new LevelStorage({ ...peer, dataDir, keepsHistoryForOthers: true })
+    await storage.open()
+    return storage
+  }
+  const install = async (storage: Storage, at: Zxid, history?: HistoryImage) => {
+    const { chunks, close, ...header } = await storage.readSnapshot()
+    const installer = await storage.installSnapshot({ ...header, zxid: at })
+    for await (const chunk of chunks) await installer.write(chunk)
+    await close()
+    await installer.finish(history)
+  }
+
+  it('takes no database while no member keeps one', async () => {
+    const dataDir = testFolder()
+    const storage = await open(dataDir)
+    storage.znodeHistory!.keepForOthers!(NO_HISTORY, ZERO)
+    await storage.append(proposals(ZERO, 1, 10))
+    await storage.checkpoint(changes(zxid(1, 1), []))
+    await install(storage, zxid(2, 1))
+    await storage.close()
+    expect(existsSync(join(dataDir, 'history'))).to.equal(false)
+  })
+
+  it('A39: may begin with a snapshot, or after one', async () => {
+    const kept = { paths: ['/a'], ageMs: 1e9 }
+    const pieces = piecesOf([{ ...replaced('/a', 3), zxid: zxid(2, 3) }])
+    for (const isInSnapshot of [true, false]) {
+      const dataDir = testFolder()
+      const first = await open(dataDir)
+      if (!isInSnapshot) await install(first, zxid(2, 1))
+      first.znodeHistory!.keepForOthers!(kept, ZERO)
+      if (isInSnapshot) await install(first, zxid(2, 3), { since: ZERO, coverage: WHOLE_TREE, pieces })
+      else {
+        await first.append(proposals(zxid(2, 1), 2, 10))
+        await first.checkpoint({ ...changes(zxid(2, 3), []), replaced: pieces })
+      }
+      await first.close()
+      const second = await open(dataDir)
+      expect(places(await read(second, '/a', ZERO))).to.deep.equal(['/a 0x200000003'])
+      await second.close()
+    }
+  })
+
   it('A39: outlasts a restart, and leaves no file behind when no member wants it', async () => {
     const dataDir = testFolder()
     const states = () => readdirSync(join(dataDir, 'history')).filter(name => /\.states$|^spare$/.test(name))
-    const open = async () => {
-      const storage = new LevelStorage({ ...peer, dataDir, keepsHistoryForOthers: true })
-      await storage.open()
-      return storage
-    }
-    const first = await open()
+    const first = await open(dataDir)
     await first.append(proposals(ZERO, 1, 10))
     await first.checkpoint(changes(zxid(1, 1), []))
     first.znodeHistory!.keepForOthers!({ paths: ['/a'], ageMs: 1e9 }, zxid(1, 2))
     await first.checkpoint({ ...changes(zxid(1, 3), []), replaced: piecesOf([replaced('/a', 3)]) })
     await first.close()
 
-    const second = await open()
+    const second = await open(dataDir)
     expect(second.znodeHistory!.coverage).to.deep.equal([{ path: '/a', since: zxid(1, 2) }])
     expect([places(await read(second, '/a', ZERO)), states().length]).to.deep.equal([['/a 0x100000003'], 1])
     second.znodeHistory!.keepForOthers!(NO_HISTORY, zxid(1, 3))
     await second.close()
     expect(states()).to.deep.equal([])
+    await (await open(dataDir)).close()
+    expect(existsSync(join(dataDir, 'history'))).to.equal(false)
   })
 })

@@ -3,11 +3,12 @@
  * - It is written before the checkpoint that it belongs to. The next start drops what the checkpoint does not cover,
  *   and replaying the log restores it.
  * - It belongs to one generation of the tree. A snapshot replaces it. It is reset after a gap, a repair or damage.
- * - Without limits of its own, it keeps the paths of its last run until `keepForOthers` names others.
+ * - Without limits of its own, it keeps the paths of its last run until `keepForOthers` names others. Most such peers
+ *   never get a path, so the folder and the database come with the first one.
  * - A peer can run without it, so its tables are not verified at a start.
  */
 
-import { constants, readdir } from 'node:fs/promises'
+import { constants, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.ts'
 import { piecesFor, statesIn } from '../../../model/codec/history-piece.ts'
@@ -67,22 +68,25 @@ export function deleteZnodeHistory(location: string): Promise<void> {
 }
 
 export class LevelZnodeHistory implements ZnodeHistory {
-  readonly #database: Database
+  readonly #folder: string
+  #database: Database | undefined
   readonly isForOthers: boolean
   limits: HistoryLimits
   coverage: readonly KeptSubtree[] = []
   readonly #incarnation: string
+  #generation: number
   #since: Zxid
   /** Of the last snapshot, which the replica gets only after the storage, or of the checkpoint at the start. */
   #installed: Zxid
   #pieces: StoredPiece[] = []
 
-  private constructor(database: Database, limits: HistoryLimits | undefined, incarnation: string, since: Zxid) {
-    this.#database = database
+  private constructor(folder: string, limits: HistoryLimits | undefined, incarnation: string, at: TreePosition) {
+    this.#folder = folder
     this.isForOthers = limits === undefined
     this.limits = limitsWithOthers(limits, NO_HISTORY)
     this.#incarnation = incarnation
-    this.#since = this.#installed = since
+    this.#generation = at.generation
+    this.#since = this.#installed = at.zxid
   }
 
   /** @param warn gets the reason when an unreadable history is replaced by an empty one */
@@ -94,18 +98,17 @@ export class LevelZnodeHistory implements ZnodeHistory {
     warn: (message: string) => void,
   ): Promise<LevelZnodeHistory> {
     const folder = path.join(location, NAME)
-    let database: Database | undefined
+    const found = new LevelZnodeHistory(folder, limits, incarnation, checkpoint)
     try {
-      database = await openDatabase(folder, true)
-      const history = new LevelZnodeHistory(database, limits, incarnation, checkpoint.zxid)
-      if (!(await history.#continues(checkpoint))) await history.restart(checkpoint)
-      return history
+      if (limits === undefined && !(await stat(folder).catch(unlessMissing))) return found
+      if (!(await found.#continues(checkpoint))) await found.restart(checkpoint)
+      if (limits !== undefined || found.coverage.length > 0) return found
     } catch (error) {
-      await database?.close()
       warn(`the history of znodes in ${folder} cannot be read (${reasonIn(error)}). It is replaced by an empty one`)
     }
+    await found.close()
     await deleteZnodeHistory(location)
-    const history = new LevelZnodeHistory(await openDatabase(folder, true), limits, incarnation, checkpoint.zxid)
+    const history = new LevelZnodeHistory(folder, limits, incarnation, checkpoint)
     await history.restart(checkpoint)
     return history
   }
@@ -114,7 +117,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return this.#since
   }
 
-  get index(): Database {
+  get index(): Database | undefined {
     return this.#database
   }
 
@@ -133,7 +136,8 @@ export class LevelZnodeHistory implements ZnodeHistory {
   async add({ replaced = [], zxid, time }: Pick<ReplicaChanges, 'replaced' | 'zxid' | 'time'>): Promise<void> {
     const isOff = this.coverage.length === 0
     if (isOff && this.#pieces.length === 0) return
-    const added = await writePieces(this.#database.location, isOff ? [] : replaced)
+    await this.#opened()
+    const added = await writePieces(this.#folder, isOff ? [] : replaced)
     this.#pieces = this.#pieces.concat(added)
     const gone = this.#pieces.splice(0, isOff ? this.#pieces.length : outdated(this.#pieces, this.limits, time))
     // Advance `since` first, so that readers do not take the released files for damage.
@@ -146,12 +150,15 @@ export class LevelZnodeHistory implements ZnodeHistory {
     const { generation, zxid } = snapshot
     const { since, coverage, pieces } = adopted(image, this.limits, snapshot)
     this.#since = this.#installed = zxid
+    this.#generation = generation
     this.#pieces = []
-    await clearSlowly(this.#database, [allKeys], () => false)
+    if (this.isForOthers && this.#database === undefined && coverage.length === 0) return
+    const database = await this.#opened()
+    await clearSlowly(database, [allKeys], () => false)
     await this.#releaseFiles()
-    const stored = await writePieces(this.#database.location, coverage.length === 0 ? [] : pieces)
+    const stored = await writePieces(this.#folder, coverage.length === 0 ? [] : pieces)
     const label = historyLabel(this.#incarnation, generation)
-    await writeBatch(this.#database, [
+    await writeBatch(database, [
       label,
       rangeOperation(since, zxid),
       coverageOperation(coverage),
@@ -166,7 +173,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
   /** A damaged piece ends them. The history then begins after that piece. */
   async *pieces(after: Zxid): AsyncIterable<HistoryPiece> {
     for (const piece of this.#pieces.filter(({ last }) => isAfter(last, after)).reverse()) {
-      const states = await readPiece(this.#database.location, piece)
+      const states = await readPiece(this.#folder, piece)
       if (states === undefined) {
         this.#since = later(this.#since, piece.last)
         return
@@ -177,7 +184,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   /** A damaged piece ends the read with HISTORY_PURGED. The history then begins after that piece. */
   async *read(query: ReplacedQuery): AsyncIterable<readonly ReplacedZnode[]> {
-    const { location } = this.#database
+    const location = this.#folder
     for (const piece of piecesFor(this.#pieces, query)) {
       const states = await readPiece(location, piece)
       if (!isAfter(piece.last, this.#since)) continue
@@ -192,26 +199,32 @@ export class LevelZnodeHistory implements ZnodeHistory {
     }
   }
 
-  close(): Promise<void> {
-    return this.#database.close()
+  async close(): Promise<void> {
+    await this.#database?.close()
+  }
+
+  async #opened(): Promise<Database> {
+    this.#database ??= await openDatabase(this.#folder, true)
+    return this.#database
   }
 
   /** Drops what the checkpoint does not cover. False if the stored history does not lead up to this checkpoint. */
   async #continues({ generation, zxid }: TreePosition): Promise<boolean> {
+    const database = await this.#opened()
     const label = historyLabel(this.#incarnation, generation)
-    if ((await this.#database.get(label.key))?.equals(label.value) !== true) return false
-    const range = await readRange(this.#database)
+    if ((await database.get(label.key))?.equals(label.value) !== true) return false
+    const range = await readRange(database)
     if (isAfter(zxid, range.until) || isAfter(range.since, zxid)) return false
     this.#since = range.since
-    const former = await readCoverage(this.#database)
+    const former = await readCoverage(database)
     if (this.isForOthers) this.limits = { ...this.limits, paths: former.map(({ path }) => path) }
     this.coverage = coverageAfter(former, this.limits.paths, zxid)
-    for await (const { pieces, deletions } of formerPieces(this.#database)) {
-      const stored = await writePieces(this.#database.location, pieces)
-      await writeBatch(this.#database, [...deletions, ...stored.map(pieceOperation)])
+    for await (const { pieces, deletions } of formerPieces(database)) {
+      const stored = await writePieces(this.#folder, pieces)
+      await writeBatch(database, [...deletions, ...stored.map(pieceOperation)])
     }
     const uncovered: StoredPiece[] = []
-    for await (const [key, value] of this.#database.iterator(allPieces)) {
+    for await (const [key, value] of database.iterator(allPieces)) {
       const piece = decodePiece(key, value)
       if (isAfter(piece.last, zxid)) uncovered.push(piece)
       else this.#pieces.push(piece)
@@ -222,15 +235,16 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   /** Updates the index in one batch, then releases the files that the index does not refer to. */
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
-    const extent = [rangeOperation(this.#since, until), coverageOperation(this.coverage)]
-    await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), ...extent])
+    const label = historyLabel(this.#incarnation, this.#generation)
+    const extent = [label, rangeOperation(this.#since, until), coverageOperation(this.coverage)]
+    await writeBatch(this.#database!, [...added.map(pieceOperation), ...gone.map(pieceDeletion), ...extent])
     await this.#releaseFiles()
   }
 
   async #releaseFiles(): Promise<void> {
-    await releaseOtherFiles(this.#database.location, this.#pieces)
+    await releaseOtherFiles(this.#folder, this.#pieces)
     // Earlier values may be secrets.
-    if (this.limits.paths.length === 0) await removeFile(path.join(this.#database.location, SPARE))
+    if (this.limits.paths.length === 0) await removeFile(path.join(this.#folder, SPARE))
   }
 }
 
