@@ -86,8 +86,7 @@ export class FolderProcesses implements DefaultFolder {
     if (state !== 'missing') return state
     // A debugger may hold it.
     if (await this.#fleets.isOnThisHost(id)) return 'running'
-    if (this.#now() - since >= SILENT_MS || (await this.#processes.signOf(id)) === 'silent')
-      return this.#processes.end(id)
+    if (this.#now() - since >= SILENT_MS || (await this.#processes.staysSilent(id))) return this.#processes.end(id)
     this.#missingSince.set(id, since)
     return 'missing'
   }

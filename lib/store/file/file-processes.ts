@@ -122,6 +122,12 @@ export class FileProcesses implements ProcessRegistry {
     return this.#questions.ask(join(this.#root, id)).catch(unlessMissing)
   }
 
+  /** Whether a process on another mount is silent, and will give up if it wakes. */
+  async staysSilent(id: string): Promise<boolean> {
+    if ((await this.signOf(id)) !== 'silent') return false
+    return (await this.#questions.staysSilent(join(this.#root, id)).catch(unlessMissing)) === true
+  }
+
   /** Writes down an end of which the caller has other evidence. */
   end(id: string): Promise<'ended'> {
     return this.#markEnded(id, undefined)

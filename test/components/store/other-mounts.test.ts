@@ -138,12 +138,13 @@ describe('a process whose lock cannot be seen', function () {
     beforeEach(begin)
     afterEach(() => owner.close())
 
-    it('never both go on, wherever in that decision it wakes', async () => {
+    async function neverBothGoOn(stateOf: () => Promise<string>, prepare?: () => Promise<unknown>): Promise<void> {
       const results = new Set<string>()
       for (let step = 0, isLate = false; !isLate; step++) {
         await owner.close()
         rmSync(join(store, PROCESSES), { recursive: true })
         await begin()
+        await prepare?.()
         now += SILENT_MS
         let [left, woke]: [number, boolean?] = [step]
         const hook = createHook({
@@ -151,14 +152,25 @@ describe('a process whose lock cannot be seen', function () {
             if (type === 'FSREQPROMISE' && left-- === 0) woke = owner.ownEnd.isFound()
           },
         }).enable()
-        const state = await processes.stateOf(ID).finally(() => hook.disable())
+        const state = await stateOf().finally(() => hook.disable())
         isLate = woke === undefined
         results.add(`${state}, ${(woke ?? owner.ownEnd.isFound()) ? 'gives up' : 'goes on'}`)
       }
       expect([...results])
         .to.include.members(['running, goes on', 'ended, gives up'])
         .and.not.include('ended, goes on')
-    })
+    }
+
+    it('never both go on, wherever in that decision it wakes', () => neverBothGoOn(() => processes.stateOf(ID)))
+
+    it('never both go on in the default folder, if the mounts show other inodes', () =>
+      neverBothGoOn(
+        () => folder.stateOf(ID),
+        () => {
+          lockAt('other other', 1)
+          return folder.stateOf(ID)
+        },
+      ))
 
     it('is never silent while it asks for its leases in a loop that blocks its timers', () => {
       for (const end = now + SILENT_MS; now < end; now += 100) owner.ownEnd.isFound()
