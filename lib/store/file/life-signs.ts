@@ -2,8 +2,8 @@
  * Asks a process through the directory whether it runs, where its file lock cannot be seen.
  * - The question is the empty file `asked` in the folder of its lock. The process answers by deleting it.
  * - No clocks are compared, and a fleet at rest writes nothing.
- * - An asker creates the file `ending`, and then checks the silence again. A process that wakes from a stall answers, and
- *   then looks for that file. So at least one of the two sees the other's step.
+ * - An asker creates the file `ending`, and then checks the silence again. A process that wakes from a stall answers,
+ *   and then looks for that file. So at least one of the two sees the other's step.
  */
 import { existsSync, unlinkSync } from 'node:fs'
 import { stat, writeFile } from 'node:fs/promises'
@@ -49,7 +49,7 @@ export function answersTooLate(folder: string): boolean {
   return existsSync(join(folder, ENDING))
 }
 
-/** `isMarked` may block. So it runs only after a stall of the timer, and when the disk has answered after a long time. */
+/** `isMarked` may block. So it runs only after a stall of the timer, and after a late answer of the disk. */
 export function checkAfterStalls(isMarked: () => boolean, now: () => number): StallCheck {
   const { promise: found, resolve } = Promise.withResolvers<void>()
   let [ranAt, answeredAt, isAnswering, isFound] = [now(), now(), false, false]
