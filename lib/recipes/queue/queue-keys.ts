@@ -96,6 +96,11 @@ export function nextRunOf(pointer: ReadValue<Uint8Array> | undefined): NextRun |
   return pointer?.value?.length ? parseAs(isNextRun, new TextDecoder().decode(pointer.value)) : undefined
 }
 
+/** Whether a taker has claimed the item, and a put of its key has come since. */
+export function hasLaterPut({ status, pointer, lock }: Pick<ItemState, 'status' | 'pointer' | 'lock'>): boolean {
+  return status === 'running' && nextRunOf(pointer) !== undefined && pointer!.stat.mzxid > lock!.czxid
+}
+
 function isNextRun(value: unknown): value is NextRun {
   const { priority, delay, until } = Object(value)
   return isWhole(priority, 0, 999) && delay >= 0 && until >= 0

@@ -5,7 +5,7 @@
  * K24: `remove` deletes the value that was listed and no other, and a running one only if it is asked to.
  */
 import { nameOf, parentOf } from '../../../lib/model/tree/path.ts'
-import type { QueueItem } from '../../../lib/recipes/index.ts'
+import type { ListedItem, QueueItem } from '../../../lib/recipes/index.ts'
 import { hashOf } from '../../../lib/recipes/queue/queue-layout.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { Chain, Committed } from '../host/checkers/chain.ts'
@@ -148,6 +148,13 @@ export class KeyedItems {
     const removal = { state, confirmed }
     this.#removals.add(removal)
     return () => this.#removals.delete(removal)
+  }
+
+  /** The put that a row stands for. That of a run stays the same when the row shows the value of a later put. */
+  listedPut({ id, status, deliveries, value }: ListedItem<string>): KeyedPut {
+    if (status !== 'running' || deliveries > 0) return this.putOf(value)
+    const runs = [...this.#claims].filter(([lease, { isReplaced }]) => nameOf(parentOf(lease)) === id && !isReplaced)
+    return runs.at(-1)?.[1].last ?? this.putOf(value)
   }
 
   /** Allows the removal of one listed value, until `wasRemoved`. */

@@ -150,11 +150,11 @@ const mutants: readonly Mutant[] = [
     'true',
   ],
   [
-    'remove ends the run of a later put',
+    'remove deletes a put that came during the listed run',
     /while it runs/,
-    'items/item-removal',
-    'entry!.czxid <= revision && revision < lock!.czxid',
-    'true',
+    'items/listed-items',
+    'isRun ? stat.czxid :',
+    'false ? stat.czxid :',
   ],
   [
     'remove takes a conflict for success',

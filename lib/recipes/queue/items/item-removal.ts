@@ -14,7 +14,7 @@ import type { AnyClient } from '../../lease/znodes.ts'
 import { type ItemState, readStates, removalSteps, revisionOf, withLease } from '../item-states.ts'
 import type { QueueContext } from '../queue-context.ts'
 import { sync, writeOnce } from '../queue-controls.ts'
-import { keyRemovalSteps, nextRunOf } from '../queue-keys.ts'
+import { hasLaterPut, keyRemovalSteps } from '../queue-keys.ts'
 import { delayName, hashOf, QueueLayout } from '../queue-layout.ts'
 import type { ListedItem } from './listed-items.ts'
 
@@ -70,9 +70,10 @@ export async function notRemovedError(
   signal: AbortSignal,
 ): Promise<ZooKeeperError> {
   const { id, revision } = checked(listed)
-  const { entry, pointer } = (await readStates({ zk, layout: new QueueLayout(path) }, [id], signal))[0]!
+  const item = (await readStates({ zk, layout: new QueueLayout(path) }, [id], signal))[0]!
+  const { entry, pointer } = item
   if (entry === undefined) return new ZooKeeperError('NO_NODE', `${path} has no item ${id}. It may be done`, { path })
-  return revision === undefined || revision === revisionOf(entry, pointer)
+  return revision === undefined || revision === revisionOf(entry, pointer) || isRunOf(revision, item)
     ? new ZooKeeperError('NOT_EMPTY', `the item ${id} is running, so it stays`, { path })
     : new ZooKeeperError('BAD_VERSION', `the item ${id} has the value of another put, so it stays`, { path })
 }
@@ -112,7 +113,7 @@ async function stepsFor(
 }
 
 /** Whether a taker has claimed the item with this revision, and a later put has come since. */
-function isRunOf(revision: bigint, { entry, pointer, lease, lock }: ItemState): boolean {
-  if (lease === undefined || nextRunOf(pointer) === undefined || pointer!.stat.mzxid < lock!.czxid) return false
-  return entry!.czxid <= revision && revision < lock!.czxid
+function isRunOf(revision: bigint, item: ItemState): boolean {
+  const { entry, lock } = item
+  return hasLaterPut(item) && entry!.czxid <= revision && revision < lock!.czxid
 }

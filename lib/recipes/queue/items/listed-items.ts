@@ -26,6 +26,7 @@ import { type ItemState, readStates, revisionOf } from '../item-states.ts'
 import { readEntries } from '../queue-claim.ts'
 import type { QueueContext } from '../queue-context.ts'
 import { sync, wallTime } from '../queue-controls.ts'
+import { hasLaterPut, nextRunOf } from '../queue-keys.ts'
 import { compareEntries, delayOf, deliveriesOf, priorityOf } from '../queue-layout.ts'
 
 /** An item of a `Queue`, as `items()` has found it. */
@@ -37,7 +38,7 @@ export interface ListedItem<T> {
   readonly status: 'waiting' | 'delayed' | 'running'
   /**
    * Undefined also if the codec or the schema refuses it. After a put on the key of a running item, it is the value
-   * of that put.
+   * of that put, and `deliveries` is 0. `remove` then ends only the run.
    */
   readonly value: T | undefined
   readonly priority: number
@@ -226,13 +227,17 @@ function listed<T>(
   now: number,
 ): ListedItem<T> {
   const { id, status, lock, taker, delay, record } = state
+  const isRun = hasLaterPut({ status, pointer, lock })
+  // The entry counts a put during a run as a claim that was given up, so its count does not hold for that put.
+  const isReplaced = nextRunOf(pointer) !== undefined
   return {
     id,
-    revision: String(revisionOf(stat, pointer)),
+    // The row stands for the run. A later put has replaced the zxid of the run's own, so the entry's names it.
+    revision: String(isRun ? stat.czxid : revisionOf(stat, pointer)),
     status: statusAt(state, now)!,
     value: decoded<T>(context, id, value),
     priority: priorityOf(id),
-    deliveries: deliveriesOf(stat),
+    deliveries: isReplaced ? Number(status === 'running' && !isRun) : deliveriesOf(stat),
     lastError: lastErrorIn(record?.value),
     putAt: new Date(pointer?.stat.mtime ?? stat.ctime),
     dueAt: delay === undefined ? undefined : new Date(endOfDelay(delay)),

@@ -68,7 +68,7 @@ export const queueKeysTrial: MakeTrial = world => {
     const running = random.withProbability(0.5)
     await life.pause(random.waiting(random.pick([5, 100])))
     if (running) grants.seizesBelow(`${PATH}/entries/${item.id}`)
-    const removal = items.removes(item.id, items.putOf(item.value), running)
+    const removal = items.removes(item.id, items.listedPut(item), running)
     const { result, outcome } = await attempt(life, 'remove', timeout => queue.remove(item, { running, timeout }))
     if (outcome !== 'unknown') items.wasRemoved(removal, wentBack() ? undefined : result)
   }

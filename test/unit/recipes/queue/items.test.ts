@@ -3,6 +3,7 @@ import { expect } from 'chai'
 import * as z from 'zod'
 import { type Client, json, op } from '../../../../lib/index.ts'
 import { type ItemsOptions, Queue } from '../../../../lib/recipes/index.ts'
+import { notRemovedError } from '../../../../lib/recipes/queue/items/item-removal.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 import { resultOf, upTo } from '../../../support/peers/observations.ts'
 import { refused } from '../../../support/refusal.ts'
@@ -195,12 +196,18 @@ describe('the items of a queue', () => {
       expect(await queue.remove(listed, { running: true })).to.equal(false)
     })
 
-    it('with the next run that the list has shown', async () => {
+    it('but not the next run, also if its put came before the list', async () => {
       await queue.put('stuck', { key: 'a' })
       await queue.take()
-      await queue.put('new', { key: 'a' })
+      for (const value of ['newer', 'new']) await queue.put(value, { key: 'a' })
       const listed = await only()
-      expect([listed.value, await queue.remove(listed, { running: true })]).to.deep.equal(['new', true])
+      expect(listed).to.include({ status: 'running', value: 'new', deliveries: 0 })
+      expect((await notRemovedError(zk, '/q', listed, new AbortController().signal)).code).to.equal('NOT_EMPTY')
+      const remove = () => queue.remove(listed, { running: true })
+      expect([await remove(), await remove()]).to.deep.equal([true, false])
+      const next = await only()
+      expect(next).to.include({ status: 'waiting', value: 'new', deliveries: 0 })
+      expect(await queue.remove(next)).to.equal(true)
       await expectEmpty()
     })
 
