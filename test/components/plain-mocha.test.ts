@@ -37,7 +37,7 @@ describe('plain mocha', () => {
       for (const title of ['is @recorded', 'is shifted']) it(title, () => draws.push(new SeededRandom(1, '').uint32()))
       after(() => console.log('drawn', draws.join()))`
     writeFileSync(file, source)
-    const options = { cwd: root, env: { TEST_SEED_OFFSET: '7', TEST_TIMES: '' }, lineWaitMs: 70_000 }
+    const options = { cwd: root, env: { TEST_SEED_OFFSET: '7', TEST_TIMES: '', TEST_LANES: '' }, lineWaitMs: 70_000 }
     const mocha = new RunningProgram(process.execPath, ['node_modules/mocha/bin/mocha.js', file, '--watch'], options)
     const [said] = await mocha.line(/drawn .*|Error.*/).finally(() => mocha.kill())
     expect(said).to.equal(`drawn ${[1, 8].map(seed => new SeededRandom(seed, '').uint32())}`)
