@@ -46,12 +46,12 @@ describe('processes on one host', function () {
     [
       'waits for a frozen one',
       ['frozen'],
-      ['stopping the former process', 'loaded: true true true 7', 'live: version 1'],
+      ['after a timeout: false loading', 'stopping the former process', 'loaded: true true true 7', 'live: version 1'],
     ],
   ] as const)
     it(`C28: a single instance takes no defaults in a reload by PM2, and ${how}`, async () => {
       const output = await outputOf(run(args, {}, testFolder(), 'pm2-reload'))
-      expect(output.split('\n')).to.deep.equal(lines)
+      expect(output.split('\n').filter(line => !line.includes('health=not-loaded'))).to.deep.equal(lines)
     })
 
   it('Peer.open does not wait for its own process, nor for another instance of PM2', async () => {

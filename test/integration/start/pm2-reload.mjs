@@ -28,8 +28,13 @@ if (process.env.restart_time === '0') {
   process.once('SIGINT', () => zk.set('/config', { maintenance: true, version: 2 }))
   process.send('stored')
 } else {
-  process.send('started')
   const defaults = { maintenance: false, version: 1 }
+  if (process.argv[2] === 'frozen') {
+    const impatient = await settings(zk, '/config', { defaults, wait: false, timeout: 50 })
+    const unready = await settings(zk, '/config', { defaults, timeout: 50 })
+    console.log(`after a timeout: ${impatient.value.maintenance} ${unready.state}`)
+  }
+  process.send('started')
   // Outside a reload, this call has the values of the replica.
   const atOnce = settings(zk, '/config', { defaults, wait: false }).then(({ value }) => value.maintenance)
   const config = await settings(zk, '/config', { defaults })
