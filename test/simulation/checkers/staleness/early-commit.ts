@@ -9,27 +9,37 @@ import type { Effect } from '../../../../lib/core/effect.ts'
 import type { Input } from '../../../../lib/core/input.ts'
 import type { LinkId } from '../../../../lib/model/ids.ts'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.ts'
-import { formatZxid, isAfter, isAtMost, later, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
+import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
 import type { ClientEvent } from '../../world/simulated-client.ts'
 import type { SimulatedPeer } from '../../world/simulated-peer.ts'
 import type { WorldObserver } from '../../world/world.ts'
 import type { Ledger } from '../ledger.ts'
 import { Violation } from '../violation.ts'
 
+/** A state that a client has seen. */
+interface Seen {
+  readonly zxid: Zxid
+  /** The latest one that had a serving leader. That may have committed entries of an earlier epoch. */
+  readonly epoch: number
+}
+
+const NOTHING: Seen = { zxid: ZERO, epoch: 0 }
+
 /** The leader's end of a link. */
 interface LinkState {
   readonly isFormerRelease: boolean
   committed: Zxid
-  seenAtNewLeader: Zxid
+  seenAtNewLeader: Seen
   /** What had been seen at each unanswered confirmation, by its session. */
-  readonly seenAtRevalidate: Map<string, Zxid>
+  readonly seenAtRevalidate: Map<string, Seen>
 }
 
 export class EarlyCommitChecker implements WorldObserver {
   readonly #ledger: Ledger
   readonly #links = new Map<LinkId, LinkState>()
   /** The newest state that any client has seen. */
-  #seen: Zxid = ZERO
+  #seen = NOTHING
+  #servedEpoch = 0
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
@@ -37,19 +47,22 @@ export class EarlyCommitChecker implements WorldObserver {
   }
 
   client(event: ClientEvent): void {
-    if (event.kind === 'returned' && event.call.outcome?.kind === 'answered')
-      this.#seen = later(this.#seen, event.call.outcome.zxid)
+    if (event.kind !== 'returned' || event.call.outcome?.kind !== 'answered') return
+    const { zxid } = event.call.outcome
+    if (isAfter(zxid, this.#seen.zxid)) this.#seen = { zxid, epoch: Math.max(zxid.epoch, this.#servedEpoch) }
   }
 
   stepped(_peer: SimulatedPeer, input: Input): void {
     if (input.kind === 'linked') {
       const { link, isFormerRelease = false } = input
-      this.#links.set(link, { isFormerRelease, committed: ZERO, seenAtNewLeader: ZERO, seenAtRevalidate: new Map() })
+      this.#links.set(link, { isFormerRelease, committed: ZERO, seenAtNewLeader: NOTHING, seenAtRevalidate: new Map() })
     } else if (input.kind === 'message') this.#received(this.#links.get(input.link), input.message)
   }
 
   performed(peer: SimulatedPeer, effect: Effect): void {
     if (effect.kind === 'send') this.#sent(peer, this.#links.get(effect.link)!, effect.message)
+    if (effect.kind === 'statusChanged' && effect.status.role === 'leading' && effect.status.serving)
+      this.#servedEpoch = Math.max(this.#servedEpoch, effect.status.epoch)
   }
 
   #received(link: LinkState | undefined, message: PeerMessage): void {
@@ -61,9 +74,9 @@ export class EarlyCommitChecker implements WorldObserver {
 
   #sent(peer: SimulatedPeer, link: LinkState, message: PeerMessage): void {
     const { epoch } = this.#ledger.record(peer.id).status
-    const covers = (seen: Zxid, what: string): void => {
+    const covers = ({ zxid: seen, epoch: seenIn }: Seen, what: string): void => {
       // A later leader has deposed this one (Z33).
-      if (seen.epoch > epoch || isAtMost(seen, link.committed)) return
+      if (seenIn > epoch || isAtMost(seen, link.committed)) return
       const at = formatZxid(link.committed)
       throw new Violation('C20', `peer ${peer.id} sends ${what} at ${at}, but a client had seen ${formatZxid(seen)}`)
     }
@@ -72,7 +85,8 @@ export class EarlyCommitChecker implements WorldObserver {
     else if (message.kind === 'upToDate') {
       link.committed = message.committed
       covers(link.seenAtNewLeader, 'UPTODATE')
-    } else if (message.kind === 'revalidated') covers(link.seenAtRevalidate.get(message.session) ?? ZERO, 'its answer')
+    } else if (message.kind === 'revalidated')
+      covers(link.seenAtRevalidate.get(message.session) ?? NOTHING, 'its answer')
     else if (message.kind === 'leaderAck') {
       if (link.isFormerRelease) throw new Violation('Z23', `peer ${peer.id} sends leaderAck to the former release`)
       const list = this.#ledger.world.lists.at(message.zxid)
