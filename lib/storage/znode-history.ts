@@ -51,7 +51,7 @@ export function joinHistories(all: readonly (FleetHistory | undefined)[]): Fleet
   return paths.length === 0 ? undefined : { paths, ageMs: Math.max(...all.map(each => each?.ageMs ?? 0)) }
 }
 
-/** The limits of a member that also keeps the history of the others. Its own numbers hold, if it has any. */
+/** Adds the paths of the other members. With a `historyKept` of its own, a member keeps its limits of age and size. */
 export function limitsWithOthers(own: HistoryLimits | undefined, { paths, ageMs }: FleetHistory): HistoryLimits {
   if (own === undefined) return historyLimits({ paths, ageMs: ageMs || undefined, bytes: STORED_HISTORY_BYTES })
   return { ...own, paths: [...new Set([...own.paths, ...paths])] }
