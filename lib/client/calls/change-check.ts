@@ -26,8 +26,6 @@ import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-li
 
 /** In Base64, it must fit into a frame between members. */
 const CANDIDATE_KIB_MAX = 350
-/** Most instances answer at once. */
-const FIRST_POLL_MS = 20
 
 export interface ProposedZnode extends ChangedZnode {
   /** Null deletes the znode. */
@@ -92,7 +90,7 @@ async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnod
     for (const each of instances) if (notesOf(each, 'refused', znodes).length > 0) refusing.set(each.id, each)
     return { ...list, instances: [...instances.filter(each => !refusing.has(each.id)), ...refusing.values()] }
   }
-  return awaitAnswers(zk, round, () => true, options, FIRST_POLL_MS)
+  return awaitAnswers(zk, round, () => true, options)
 }
 
 /** Why a change has not passed its check. Empty if it has. */

@@ -16,6 +16,8 @@ import { jsonReading } from '../settings/readings.ts'
 import { isPlainObject } from '../values/frozen.ts'
 import { listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
 
+/** Most instances answer at once. */
+const FIRST_POLL_MS = 2
 const POLL_MS = 150
 /** An instance that leaves sooner has stopped. One that leaves after this long without an answer may be frozen. */
 const LEAVE_MS = 1000
@@ -82,12 +84,11 @@ export async function awaitAnswers(
   round: () => Promise<ConsumerList>,
   follows: (consumer: ConsumerState) => boolean,
   { timeoutMs, signal, onRound }: AwaitOptions,
-  firstPollMs = POLL_MS,
 ): Promise<Pick<ConsumerList, 'instances' | 'watchers' | 'ended'>> {
   const { clock } = internalsOf(zk)
   const deadline = clock.now() + timeoutMs
   const awaited = new Map<string, { instance: Instance; since: number; until: number }>()
-  for (let polls = 0; ; await pause(clock, backOff(polls++, firstPollMs, POLL_MS), signal)) {
+  for (let polls = 0; ; await pause(clock, backOff(polls++, FIRST_POLL_MS, POLL_MS), signal)) {
     const since = clock.now()
     const list = await round().catch(error => {
       if (!(error instanceof ZooKeeperError && isTransient(error.code)) || clock.now() >= deadline) throw error

@@ -108,6 +108,16 @@ describe('W23: a change of settings from code', () => {
     }
   })
 
+  it('waits for no timer of the instances', async () => {
+    await settings(await other(), PATH, { defaults })
+    await ensemble.run(config.change({ retries: 3 }))
+    for (const retries of [4, 5]) {
+      const began = ensemble.clock.now()
+      await ensemble.run(config.change({ retries }))
+      expect(ensemble.clock.now() - began).to.be.below(50)
+    }
+  })
+
   it('writes nothing when it is repeated', async () => {
     for (const repeat of [() => config.change({ retries: 3 }), () => config.reset('retries')]) {
       await repeat()
