@@ -2,6 +2,8 @@
  * A leader that is replaced long before `syncLimitTicks`, with default options. Peer 3 leads at first, and observer 4
  * stays with it when both are cut off in silence.
  */
+import { Confirmation } from '../../../../lib/core/pipeline/confirmation.ts'
+import { RequestPipeline } from '../../../../lib/core/pipeline/request-pipeline.ts'
 import { type ProtocolOptions, protocolOptions } from '../../../../lib/core/protocol-options.ts'
 import type { PeerId } from '../../../../lib/model/ids.ts'
 import { replaceMethod } from '../../mutants/mutant.ts'
@@ -59,7 +61,42 @@ const ownTickOnly: Bug = {
     }),
 }
 
+const syncConfirms: Bug = {
+  name: 'a peer that has stalled takes a synchronisation for a confirmation',
+  rows: ['C20'],
+  apply: () =>
+    replaceMethod(RequestPipeline.prototype, 'resume', resume => {
+      return function (this: RequestPipeline, ...args) {
+        Object.assign(this.attachments, { confirmation: new Confirmation() })
+        resume.apply(this, args)
+      }
+    }),
+}
+
 describe('a leader that is replaced early', () => {
+  for (const isLooking of [false, true])
+    plays(
+      `C20: confirms no learner by synchronising it, after a stall ${isLooking ? 'in an election' : 'as learner'}`,
+      () => {
+        const script = begin()
+        const reader = script.client(4)
+        depose(script)
+        if (!isLooking) script.peer(4).pause()
+        script.reset(4, 3)
+        if (isLooking) script.until('4 looks for a leader', () => script.status(4).role === 'looking')
+        script.peer(4).pause()
+        script.run(tickMs / 2)
+        script.peer(4).resume()
+        script.until('4 has synchronised with 3', () => script.status(4).phase === 'broadcast')
+        const read = reader.call({ kind: 'exists', path: '/new', watch: false })
+        script.run(tickMs / 2)
+        script.reached('3 still believes that it leads', script.status(3).serving && script.status(4).leader === 3)
+        script.demand('C20', 'the read waits', read.outcome?.kind !== 'answered')
+        script.end()
+      },
+      syncConfirms,
+    )
+
   for (const [which, ids, timing] of [
     ['it has a longer tick', [3], { tickMs: 12_000 }],
     ['its successor has a shorter tick', [1, 2], { tickMs: 100, syncLimitTicks: 100, initLimitTicks: 200 }],

@@ -78,18 +78,20 @@ describe('a peer whose process has stalled', () => {
     expect(world.said()).to.deep.equal(['1: 1 created', '1: 2 stat'])
   })
 
-  it('needs no answer from a lost leader, and probes the next one if it had none during the stall', () => {
+  it('C20: asks the next leader if it has lost its own, or had none during the stall', () => {
     world.pipeline.stalled(world.now)
     world.pipeline.attachments.alone(0)
     world.ask(1, 1, read)
     world.lead()
+    expect(world.said()).to.deep.equal([])
+    answer(1, world.last)
+    applied()
     expect(world.said()).to.deep.equal(['1: 1 error'])
-    expect(world.asked.length).to.equal(1)
 
     world.pipeline.attachments.alone(0)
     world.pipeline.stalled(world.now)
     world.lead()
-    expect(world.asked.length).to.equal(2)
+    expect(world.asked.length).to.equal(3)
     expect(world.pipeline.attachments.confirmation.open).to.equal(true)
   })
 
