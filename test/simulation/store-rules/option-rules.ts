@@ -142,6 +142,9 @@ export const optionRules = {
         const others = [...fleet.wanted]
         const [keeper] = fleet.add(1, KEEPS)
         await run.until('it serves', () => keeper!.zk?.health().ok === true)
+        // The leader tells the standbys once its record has the paths.
+        await run.until('the record has its paths', () => run.record.historyKept !== undefined)
+        await fleet.pass(100)
         await change(keeper!, 'a')
         const haveIt = async () => {
           const images = others.map(({ machine: { host } }) => host!.znodeHistory?.image(host!.core.replica.zxid, 1e6))
