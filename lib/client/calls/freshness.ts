@@ -57,14 +57,19 @@ async function readReached<R>(
     try {
       return await readSynced(session, atLeast, scope, read)
     } catch (error) {
-      if (error !== BEHIND) throw error
+      // The deadline can also pass during a repeated read.
+      if (error !== BEHIND) throw attempt > 0 && isAfter(atLeast, session.lastZxidSeen) ? notReached(error) : error
     }
     const pause = new Promise<void>(resolve => session.retryLater(attempt, resolve))
     await session.within(pause, undefined, scope).catch((error: unknown) => {
-      if (!hasCode(error, 'CONNECTION_LOSS')) throw error
-      const reached = `the replica is at ${formatZxid(session.lastZxidSeen)}, not yet at ${formatZxid(atLeast)}`
-      throw new ZooKeeperError('OPERATION_TIMEOUT', `atLeast: ${reached}`, { cause: error })
+      throw notReached(error)
     })
+  }
+
+  function notReached(error: unknown): unknown {
+    if (!hasCode(error, 'CONNECTION_LOSS')) return error
+    const reached = `the replica is at ${formatZxid(session.lastZxidSeen)}, not yet at ${formatZxid(atLeast)}`
+    return new ZooKeeperError('OPERATION_TIMEOUT', `atLeast: ${reached}`, { cause: error })
   }
 }
 

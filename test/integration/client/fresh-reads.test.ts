@@ -6,7 +6,8 @@ import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 describe('a read at a replica that lags behind', () => {
   let ensemble: Ensemble
   beforeEach(async () => {
-    ensemble = await openEnsemble(3, { seed: 5, networkMs: 50 })
+    // One of three voters commits early, and so hardly lags.
+    ensemble = await openEnsemble(5, { seed: 5, networkMs: 50 })
   })
   afterEach(() => ensemble?.close())
 
@@ -55,6 +56,13 @@ describe('a read at a replica that lags behind', () => {
     await writer.set('/a', 'one more')
     expect((await early).value).to.equal('one more')
     expect(await never).to.equal('OPERATION_TIMEOUT')
+  })
+
+  it('C22: times out with the same code, wherever in its attempts the deadline falls', async () => {
+    const { writer, reader } = await clients()
+    const atLeast = (await writer.set('/a', 'last')).mzxid + 1000n
+    for (let timeout = 2000; timeout < 3000; timeout += 50)
+      expect(await reader.get('/a', { atLeast, timeout }).catch(error => error.code)).to.equal('OPERATION_TIMEOUT')
   })
 
   it('refuses an invalid zxid', async () => {
