@@ -424,11 +424,22 @@ describe('L19: calls that compete for a znode', function () {
   it('calls beside an unrelated function take at most one turn from a slow call', async () => {
     await open()
     await inTurn(clients[1]!, never)
-    let runs = 0
-    const slow = zk.update('/b', value => sleep(80).then(() => value! + ++runs))
-    await compete([() => sleep(20).then(update(clients[1]!, '/b'))], { ms: 1500, inFlight: 1 })
+    let [begun, ended, passed] = [0, 0, 0]
+    const slow = zk.update('/b', async value => {
+      begun++
+      await sleep(80)
+      return value! + ++ended
+    })
+    // A call that is in flight when a turn begins may still win it, so only later calls count.
+    const quick = async () => {
+      const run = await sleep(20).then(() => begun)
+      await update(clients[1]!, '/b')()
+      if (run > 3 && run > ended) passed++
+    }
+    await compete([quick], { ms: 1500, inFlight: 1 })
+    expect(begun, 'two races, and a turn after the lost one').to.be.at.least(4)
     await ensemble.run(slow)
-    expect(runs, 'two races and two turns').to.equal(4)
+    expect(passed, 'calls that passed a later turn').to.equal(0)
   })
 
   it('a new call of the same client waits at the znode of a function that has its turn', async () => {

@@ -103,13 +103,13 @@ function recurringBlocks({ crossed, seeds, noiseMs }: Size): void {
       return outage
     }
 
-    // The figures of docs/internals/design.md.
+    // The figures are those of this seed. The bound for all seeds is in the test of a frozen leader above.
     for (const [calmMs, ms] of [
       [0, 4800],
       [60_000, 1400],
       [120_000, 500],
     ] as const)
-      it(`a failover ${calmMs} ms later takes about ${ms} ms`, async () => {
+      it(`a failover ${calmMs} ms later takes about ${ms} ms @recorded`, async () => {
         const outage = await afterPauses()
         await outage.script.pass(calmMs)
         const { leader } = outage
