@@ -96,7 +96,7 @@ describe('a fleet on PostgreSQL', function () {
       await server.resume()
       await allWrite(all)
       server.signal('SIGSTOP')
-      await Promise.all(all.map(each => next(each, /^looking/))).finally(() => server.signal('SIGCONT'))
+      await Promise.all(all.map(each => next(each, /back to the election/))).finally(() => server.signal('SIGCONT'))
       await untilJournal(url)
       await allWrite(all)
       await expectAllWrites(url)
