@@ -64,6 +64,8 @@ interface Claim {
   readonly last: KeyedPut | undefined
   readonly claims: number
   readonly isPaused: boolean
+  /** The time of its txn. */
+  readonly time: number
   /** Its taker only queues the next run of the key, and calls no handler. */
   readonly isReplaced: boolean
 }
@@ -151,9 +153,12 @@ export class KeyedItems {
   }
 
   /** The put that a row stands for. That of a run stays the same when the row shows the value of a later put. */
-  listedPut({ id, status, deliveries, value }: ListedItem<string>): KeyedPut {
+  listedPut({ id, status, deliveries, value, takenAt }: ListedItem<string>): KeyedPut {
     if (status !== 'running' || deliveries > 0) return this.putOf(value)
-    const runs = [...this.#claims].filter(([lease, { isReplaced }]) => nameOf(parentOf(lease)) === id && !isReplaced)
+    // A replica that lags may list a run that later ones have followed.
+    const runs = [...this.#claims].filter(
+      ([lease, { isReplaced, time }]) => nameOf(parentOf(lease)) === id && !isReplaced && time <= takenAt!.getTime(),
+    )
     return runs.at(-1)?.[1].last ?? this.putOf(value)
   }
 
@@ -183,7 +188,7 @@ export class KeyedItems {
     }
   }
 
-  committed({ changes }: Committed): void {
+  committed({ changes, proposal: { time } }: Committed): void {
     const own = changes.filter(({ path }) => path.startsWith(`${this.#root}/`))
     if (own.length === 0) return
     const deletes = (folder: string, name?: string) =>
@@ -224,7 +229,7 @@ export class KeyedItems {
       if (type !== 'created' || key === undefined) continue
       const pointer = this.#chain.now(`${this.#root}/keys/${hashOf(key.id!)}/${key.id}`)
       const isReplaced = pointer?.value?.includes('"priority"') === true
-      this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused, isReplaced })
+      this.#claims.set(path, { last: key.last, claims: ++key.claims, isPaused: this.isPaused, time, isReplaced })
     }
     if (this.#names('keys').length !== items.size) throw new Violation('K21', 'a key has no item')
     this.#noteRefusals()
