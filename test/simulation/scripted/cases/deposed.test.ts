@@ -66,7 +66,7 @@ const syncConfirms: Bug = {
   rows: ['C20'],
   apply: () =>
     replaceMethod(RequestPipeline.prototype, 'resume', resume => {
-      return function (this: RequestPipeline, ...args) {
+      return function (this: RequestPipeline, ...args: Parameters<typeof resume>) {
         Object.assign(this.attachments, { confirmation: new Confirmation() })
         resume.apply(this, args)
       }
