@@ -1,7 +1,7 @@
 /** S2: a leader expires no session early, by its own clock and those of its predecessors. */
 import type { Effect } from '../../../lib/core/effect.ts'
 import type { Input, Now } from '../../../lib/core/input.ts'
-import type { PeerId, SessionId } from '../../../lib/model/ids.ts'
+import type { LinkId, PeerId, SessionId } from '../../../lib/model/ids.ts'
 import type { SimulatedPeer } from '../world/simulated-peer.ts'
 import type { WorldObserver } from '../world/world.ts'
 import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.ts'
@@ -13,6 +13,8 @@ interface Leading {
   readonly since: number
   /** When each session was last heard of. An inherited silence puts that before `since`. */
   readonly heardAt: Map<SessionId, number>
+  /** The links that it has closed. It drops the messages that had arrived on them. */
+  readonly closed: Set<LinkId>
 }
 
 export class SessionChecker implements WorldObserver, LedgerListener {
@@ -36,7 +38,7 @@ export class SessionChecker implements WorldObserver, LedgerListener {
     const { status } = this.#ledger.record(peer.id)
     if (leads(status) && !this.#leading.has(peer.id)) {
       const inherited = [...this.#timeouts.keys()].map(id => [id, monotonic - this.#silences.of(id)] as const)
-      this.#leading.set(peer.id, { since: monotonic, heardAt: new Map(inherited) })
+      this.#leading.set(peer.id, { since: monotonic, heardAt: new Map(inherited), closed: new Set() })
     }
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
@@ -46,8 +48,10 @@ export class SessionChecker implements WorldObserver, LedgerListener {
       }
     }
     if (!leads(status)) return void this.#leading.delete(peer.id)
-    const { heardAt } = this.#leading.get(peer.id)!
-    if (input.kind !== 'message') return
+    const { heardAt, closed } = this.#leading.get(peer.id)!
+    const isHeard = input.kind === 'message' && !closed.has(input.link)
+    for (const effect of effects) if (effect.kind === 'disconnect') closed.add(effect.link)
+    if (!isHeard) return
     const { message } = input
     if (message.kind === 'pong') for (const session of message.touched) heardAt.set(session, monotonic)
     else if (message.kind === 'request') heardAt.set(message.session, monotonic)
