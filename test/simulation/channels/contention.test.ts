@@ -147,11 +147,11 @@ describe('L19: calls that compete for a znode', function () {
     expect(runs).to.equal(2)
   })
 
-  it('a mutant that takes no tickets starves the followers @mutant', async () => {
-    await open()
+  it('a mutant that takes no tickets starves some of ten instances @mutant', async () => {
+    await open({ observers: 7 })
     const undo = replaceMethod(Tickets.prototype, 'awaitTurn', () => async () => undefined)
     const calls = clients.map(each => update(each))
-    expect((await compete(calls, { ms: 100 }).finally(undo)).least).to.be.below(0.3)
+    expect((await compete(calls).finally(undo)).least).to.be.below(0.3)
   })
 
   it('share a queue across chroots, and need no permission or quota beside that for their znode', async () => {
