@@ -37,6 +37,20 @@ describe('a read at a replica that lags behind', () => {
     expect(old, 'reads that were answered from an older state').to.be.greaterThan(10)
   })
 
+  it('C21: sees at the leader what a follower has committed early', async () => {
+    await ensemble.close()
+    ensemble = await openEnsemble(3, { seed: 5, networkMs: 50 })
+    const { writer: atLeader, reader: atFollower } = await clients()
+    let old = 0
+    for (let n = 1; n <= 40; n++) {
+      await atFollower.set('/a', String(n))
+      const [plain, fresh] = await Promise.all([atLeader.get('/a'), atLeader.get('/a', { fresh: true })])
+      if (plain.value !== String(n)) old += 1
+      expect(fresh.value).to.equal(String(n))
+    }
+    expect(old, 'reads that were answered from an older state').to.be.greaterThan(10)
+  })
+
   it('C22: waits for the transaction that it names', async () => {
     const { writer, reader } = await clients()
     for (let n = 1; n <= 20; n++) {

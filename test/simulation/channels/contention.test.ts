@@ -442,6 +442,16 @@ describe('L19: calls that compete for a znode', function () {
     expect(passed, 'calls that passed a later turn').to.equal(0)
   })
 
+  it('a slow call beside an unrelated function needs two races and two turns @recorded', async () => {
+    await open()
+    await inTurn(clients[1]!, never)
+    let runs = 0
+    const slow = zk.update('/b', value => sleep(80).then(() => value! + ++runs))
+    await compete([() => sleep(20).then(update(clients[1]!, '/b'))], { ms: 1500, inFlight: 1 })
+    await ensemble.run(slow)
+    expect(runs).to.equal(4)
+  })
+
   it('a new call of the same client waits at the znode of a function that has its turn', async () => {
     await open()
     await inTurn(clients[1]!, value => sleep(200).then(() => value + 10), 200)
