@@ -1,7 +1,7 @@
 /**
  * Every suite on real time. Checks spend most of their time waiting for sessions to expire, so the first test runs them
- * all side by side, and the others report the results. A check that `--grep` selects runs alone.
- * `CHANNELS=wire,Apache` leaves the other channels out.
+ * all side by side, and the others report the results. A check runs alone if `--grep` selects it, or if it needs
+ * all members. `CHANNELS=wire,Apache` leaves the other channels out.
  */
 import { apacheAbsence } from '../../support/zookeeper/apache-ensemble.ts'
 import type { ChannelName } from './bench.ts'
@@ -64,7 +64,7 @@ describe('real time,', function () {
   after(() => Promise.all(channels.map(results => results.close())))
 
   it('runs the checks of all channels side by side', async () => {
-    const checks = onRealTime(suites.flatMap(suite => suite.checks))
+    const checks = onRealTime(suites.flatMap(suite => suite.checks)).filter(check => !check.needsAllMembers)
     const withFaults = checks.filter(({ faults }) => faults.length > 0)
     const withoutFaults = checks.filter(({ faults }) => faults.length === 0)
     for (const results of channels) await results.site()

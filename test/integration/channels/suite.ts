@@ -8,13 +8,19 @@ import type { Bench } from './bench.ts'
 type Step = () => unknown
 type Body = (ensemble: Ensemble) => unknown
 
+interface Needs {
+  /** The processes that the check cuts off or kills. */
+  readonly faults?: readonly number[]
+  /** Every member must answer, so no check with a fault runs beside it. */
+  readonly allMembers?: boolean
+}
+
 export interface Declarations {
   /** Usable inside checks and hooks. */
   readonly bench: Bench
   readonly it: {
     (name: string, check: Step): void
-    /** `faults` names the processes that the check cuts off or kills. */
-    (name: string, needs: { readonly faults: readonly number[] }, check: Step): void
+    (name: string, needs: Needs, check: Step): void
   }
   /** A check that needs virtual time: many minutes, an exact moment, a pause. No other check runs beside it. */
   readonly simulated: (name: string, check: Body) => void
@@ -26,6 +32,7 @@ export interface Check {
   readonly name: string
   readonly faults: readonly number[]
   readonly needsVirtualTime: boolean
+  readonly needsAllMembers?: boolean
   /** @param ensemble the ensemble of a virtual bench */
   run(bench: Bench, ensemble?: Ensemble): Promise<void>
 }
@@ -55,9 +62,9 @@ function declared(declare: (declarations: Declarations) => void, bench: Bench) {
   const after: Step[] = []
   declare({
     bench,
-    it(name: string, ...rest: [Step] | [Pick<Check, 'faults'>, Step]) {
-      const [{ faults }, body] = rest.length === 1 ? [{ faults: [] }, rest[0]] : rest
-      checks.push({ about: { name, faults, needsVirtualTime: false }, body })
+    it(name: string, ...rest: [Step] | [Needs, Step]) {
+      const [{ faults = [], allMembers = false }, body] = rest.length === 1 ? [{}, rest[0]] : rest
+      checks.push({ about: { name, faults, needsVirtualTime: false, needsAllMembers: allMembers }, body })
     },
     simulated: (name, body) => checks.push({ about: { name, faults: [], needsVirtualTime: true }, body }),
     beforeEach: step => before.push(step),

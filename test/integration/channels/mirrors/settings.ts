@@ -60,7 +60,7 @@ export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {
     expect(tls.values.map(({ port }) => port)).to.deep.equal([443, 8443, 443])
   })
 
-  it('W23: change and reset keys once the other instances have checked them', async () => {
+  it('W23: change and reset keys once the other instances have checked them', { allMembers: true }, async () => {
     const own = await settings(zk, '/config/gateway', { defaults })
     const schema = z.object({ retries: z.number().max(5).default(2) })
     const other = await settings(await bench.client(2), '/config/gateway', { schema })

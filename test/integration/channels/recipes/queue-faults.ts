@@ -81,11 +81,13 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     await two.put('poison')
     for (const id of [1, 1]) {
       await (await queueAt(id, { deliveriesMax: 2 })).take()
+      await bench.settle()
       bench.kill(id)
+      // On real time, an earlier restart would deliver what the killed client sent as it closed.
+      await bench.run(firstValueFrom(two.taken$.pipe(filter(taken => taken.length === 0))))
       await bench.restart(id)
       await bench.settle(30_000)
     }
-    await bench.run(firstValueFrom(two.taken$.pipe(filter(taken => taken.length === 0))))
     expect(await drain(two)).to.deep.equal([])
     const [letter, ...others] = await two.dead()
     expect(letter).to.include({ value: 'poison', priority: 100, deliveries: 3, taker: '2' })
