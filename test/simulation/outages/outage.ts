@@ -112,7 +112,9 @@ export class Outage {
     const { script } = this
     if (this.#options.holds) {
       const value = `at ${this.now}`
-      await script.of(applications[0]!.zk.set(WATCHED, value))
+      const writer = applications[0]!
+      script.demand('L11', `${writer.name} has its lease`, !writer.lease!.signal.aborted)
+      await script.of(writer.zk.set(WATCHED, value))
       await script.soon('L11', 'every watch fires', () => applications.every(each => each.watched === value), 1000)
     }
     for (const { name, failures, lease, ephemeralPath } of applications) {
