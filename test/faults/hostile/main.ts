@@ -1,10 +1,11 @@
 /**
- * npm run suite -- hostile [--connections 200000] [--seed S] [--nice 19] [--pace 1000]
+ * npm run suite -- hostile [--connections 200000] [--seed S] [--nice 19] [--pace 1000] [--no-timing]
  *
  * Prints the measurements. The last line counts the bounds that were kept.
  * Exits with code 1 if a well-behaved client was not served, or if memory was kept.
  * - `--nice` gives the attackers a lower priority. On a busy machine they then hardly run, and `--nice 0` helps.
  * - `--pace 0` removes the server's limit on connections a second, so that it handles every attack.
+ * - With `--no-timing`, for a busy machine, the times are printed and not checked.
  */
 import { parseArgs } from 'node:util'
 import type { Report } from './good-clients.ts'
@@ -17,6 +18,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     nice: { type: 'string', default: '19' },
     pace: { type: 'string', default: '1000' },
+    'no-timing': { type: 'boolean', default: false },
   },
 })
 const connections = Number(values.connections)
@@ -66,14 +68,15 @@ const bounds: (readonly [string, boolean])[] = [
 // already answers slowly, the machine is busy. Then only the time without waiting for a processor is meaningful.
 const within = (before: number, during: number, floor: number): boolean => during <= 2 * Math.max(before, floor)
 const busy = Math.max(quiet.p99Ms, quietAgain.p99Ms) > BUSY_MS
-if (warmUp < WARM_UP_WHOLE) console.log('not checked: p99, since this is a short run')
+const isTimed = warmUp >= WARM_UP_WHOLE && !values['no-timing']
+if (!isTimed) console.log('not checked: p99, since this is a short run or has --no-timing')
 else
   bounds.push([
     'p99 without the waiting at most twice that of before',
     within(quiet.servedP99Ms, attacked.servedP99Ms, SERVED_P99_FLOOR_MS),
   ])
-if (warmUp >= WARM_UP_WHOLE && busy) console.log('not checked: p99 with the waiting, since the machine is busy')
-if (warmUp >= WARM_UP_WHOLE && !busy)
+if (isTimed && busy) console.log('not checked: p99 with the waiting, since the machine is busy')
+if (isTimed && !busy)
   bounds.push(['p99 at most twice that of before', within(quiet.p99Ms, attacked.p99Ms, P99_FLOOR_MS)])
 for (const [bound, kept] of bounds) console.log(`${kept ? 'kept' : 'NOT kept'}: ${bound}`)
 const kept = bounds.filter(([, each]) => each).length
