@@ -46,12 +46,14 @@ export interface HostileResult {
 const WARM_MS = 2000
 const QUIET_MS = 5000
 const SETTLE_MS = 3000
+/** With V8's default young generation, garbage alone moves the resident size by 30 MiB, which would hide a leak. */
+const SERVER_FLAGS = ['--expose-gc', '--max-semi-space-size=2']
 
 export async function runHostile(options: HostileOptions): Promise<HostileResult> {
   const { connections, warmUp, seed, niceness, pace, progress } = options
   const children: { kill(): Promise<void> }[] = []
   const start = <Orders extends AnyOrders>(name: string, plan: object, onReport = (_count: number) => {}) => {
-    const command = nodeCommand(new URL(`./${name}.ts`, import.meta.url), plan, ['--expose-gc'])
+    const command = nodeCommand(new URL(`./${name}.ts`, import.meta.url), plan, name === 'server' ? SERVER_FLAGS : [])
     const child = new MemberProcess<Orders, number>(name, command, { onReport, answerWithinMs: Infinity })
     children.push(child)
     return child
