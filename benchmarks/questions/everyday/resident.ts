@@ -29,18 +29,19 @@ export const resident: FreshQuestion = {
       options,
       async (services, serverPids) => {
         const figures: Figure[] = []
+        const add = (who: ServiceName, id: string, when: string, memoryOf?: (pid: number) => Memory) => {
+          const { pids } = services.get(who)!
+          figures.push(...memoryFigures({ table: 'resident', id, when, who }, pids, serverPids(who), memoryOf))
+        }
         await pause(REST_MS)
+        // All at one time, because an idle process gives memory back while the others have their load.
+        for (const who of services.keys()) add(who, 'resident-rest', 'at rest')
+        if (options.rows !== undefined) return figures
         const measure = async ([who, service]: readonly [ServiceName, Service]): Promise<void> => {
-          const add = (id: string, when: string, memoryOf?: (pid: number) => Memory) =>
-            figures.push(
-              ...memoryFigures({ table: 'resident', id, when, who }, service.pids, serverPids(who), memoryOf),
-            )
           options.progress(`rss · ${who}`)
-          add('resident-rest', 'at rest')
-          if (options.rows !== undefined) return
           const pids = [...service.pids, ...serverPids(who)]
           const peaks = await peaksDuring(pids, () => steadyLoad(service, loadOf(options)))
-          add('resident-peak', 'peak under load', pid => peaks.get(pid)!)
+          add(who, 'resident-peak', 'peak under load', pid => peaks.get(pid)!)
         }
         // The load of etcd and Redis fits the cores together, which saves the time of one.
         const isPeer = ([who]: readonly [ServiceName, Service]) => who === 'etcd' || who === 'Redis'
