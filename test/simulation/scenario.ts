@@ -155,7 +155,6 @@ function ordinaryScenarioOf(seed: number): Scenario {
       entriesKept: random.pick([0, 3, 15, 60]),
       networkMs: random.pick([0.3, 1, 3]),
       diskMs: random.pick([0.3, 1, 5, 12]),
-      formerPeer: new SeededRandom(seed, 'former release').withProbability(0.15) ? 1 : undefined,
     },
     probeTimeoutMs: probeTimeoutOf(seed),
     lifetimes,

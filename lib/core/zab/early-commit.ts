@@ -50,7 +50,7 @@ export class EarlyCommit {
     const { self, log, quorum } = this.#leadership
     const { peer, lastLateWrite } = learner
     if (this.isPaused || isAfter(lastLateWrite, log.committed)) return false
-    return quorum.voters.has(peer) && !this.#leadership.isFormerRelease(peer) && quorum.isQuorum([self, peer])
+    return quorum.voters.has(peer) && quorum.isQuorum([self, peer])
   }
 
   /** Call it after each step. */

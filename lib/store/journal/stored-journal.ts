@@ -69,11 +69,6 @@ export class StoredJournal {
     return this.#objects.last?.journal?.id
   }
 
-  /** Whether the last index names a journal that release 0.13 cannot read. */
-  get hasRows(): boolean {
-    return this.#objects.last?.journal?.hasRows === true
-  }
-
   /** Whether the index names this journal now, beside this backup or a later one of its ensemble. */
   async isNamed(id: number, backup: BackupOrigin, signal: AbortSignal): Promise<boolean> {
     const index = await this.#objects.current(signal)

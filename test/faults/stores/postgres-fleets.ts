@@ -57,10 +57,10 @@ describe('a fleet on PostgreSQL', function () {
     ).to.eql([])
   }
   /** An index that names a journal in rows has format 4. */
-  const untilJournal = (url: string, isNamed = true) => {
+  const untilJournal = (url: string) => {
     const index = `vivarium.objects where fleet = '${new URL(url).searchParams.get('fleet')}' and name = 'backup'`
     const hasRows = () => server.sql(`select get_byte(data, 4) = 4 from ${index}`)
-    return eventually(async () => expect(await hasRows()).to.equal(isNamed ? 't' : 'f'), 90_000, 250)
+    return eventually(async () => expect(await hasRows()).to.equal('t'), 90_000, 250)
   }
   const stop = async (member: RunningProgram) => {
     member.signal('SIGTERM')
@@ -123,27 +123,21 @@ describe('a fleet on PostgreSQL', function () {
         await allWrite(fleet)
       }
       for (const release of [former, former, root]) await replace(release)
-      await untilJournal(url, false)
       await replace(root)
       await untilJournal(url)
       await replace(former)
-      await untilJournal(url, false)
       await replace(former)
       await expectAllWrites(url, former)
     })
   }
 
-  it('goes back to the former release after a crash, through a start and a stop of this one', async () => {
+  it('goes back to the former release after a crash, with the writes of the journal', async () => {
     const [url, former] = [server.url(), join(temporaryFolder(), 'former')]
     await buildPackage(FORMER_RELEASE, former)
     const [crashed] = await begin(1, url)
     await untilJournal(url)
     await allWrite([crashed!])
     await crashed!.kill()
-    const refused = await add(url, TIMES, {}, former)
-    await refused.line(/DATA_TOO_NEW/)
-    await refused.kill()
-    await stop((await begin(1, url))[0]!)
     await expectAllWrites(url, former)
   })
 

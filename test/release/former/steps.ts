@@ -16,15 +16,7 @@ interface Step {
 export const steps: readonly Step[] = []
 
 /** What the comparison of the declarations reports, although no program of the former manual notices it. */
-export const unnoticed: readonly string[] = [
-  // The manual shows no program that makes a `Health` itself.
-  'Health.safeToStop is required',
-  // Nor one that makes all metrics itself.
-  'Metrics.vivarium_queue_done_total is required',
-  'Metrics.vivarium_queue_failed_total is required',
-  'Metrics.vivarium_queue_oldest_running_seconds is required',
-  'Metrics.vivarium_queue_run_duration_seconds is required',
-]
+export const unnoticed: readonly string[] = []
 
 /** Makes the edits in a checkout of the former release. Throws if a text is not there. */
 export function makeSteps(folder: string): void {

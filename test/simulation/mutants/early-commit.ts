@@ -2,7 +2,6 @@
  * Mutants of the conditions of an early commit. scripted/cases/early-commit.test.ts has those of C20, and
  * fleet/store/last-upload.test.ts those of A30.
  */
-import { LinkTable } from '../../../lib/core/link-table.ts'
 import { EarlyCommit } from '../../../lib/core/zab/early-commit.ts'
 import { Learner } from '../../../lib/core/zab/learner.ts'
 import { ZERO } from '../../../lib/model/zxid.ts'
@@ -48,11 +47,5 @@ export const earlyCommitMutants: readonly Mutant[] = [
     rows: ['Z28'],
     scenario: changingMembers,
     apply: () => replaceGetter(EarlyCommit.prototype, 'isPaused', () => () => false),
-  },
-  {
-    name: "a peer of the former release gets the leader's acknowledgement",
-    rows: ['Z23'],
-    scenario: { world: { voters: 3, formerPeer: 1 } },
-    apply: () => replaceMethod(LinkTable.prototype, 'isFormerRelease', () => () => false),
   },
 ]

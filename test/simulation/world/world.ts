@@ -48,8 +48,6 @@ export interface WorldOptions {
   /** The weights and groups of voters that differ from the rest. */
   readonly shares?: Readonly<Record<number, Pick<Member, 'weight' | 'group'>>>
   readonly protocol?: Partial<ProtocolOptions> | undefined
-  /** The others take this peer for one of the former release. */
-  readonly formerPeer?: number | undefined
   /** The counters start near their ends (counter-starts.ts). */
   readonly nearEnds?: boolean
   readonly checkpointEntries: number
@@ -146,8 +144,7 @@ export class World {
           // A snapshot goes from the link to the disk, even while the peer is paused.
           if (input.kind === 'message' && input.message.kind === 'snapshotBegin')
             this.peer(peer).disk.snapshotBegins(input.link)
-          const isFormerRelease = input.kind === 'linked' && input.peer === options.formerPeer
-          this.peer(peer).receive(isFormerRelease ? { ...input, isFormerRelease } : input)
+          this.peer(peer).receive(input)
         },
         deliverImage: (peer, link, image) => this.peer(peer).disk.snapshotEnds(link, image),
         linkClosed: (peer, link) => this.peer(peer).linkClosed(link),

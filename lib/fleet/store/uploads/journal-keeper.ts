@@ -3,9 +3,7 @@
  * Whenever it cannot take a group, an upload does. It serves one epoch, as its uploader does.
  * - A frame counts only if a reader would find it, and the index then names it and a backup of this ensemble.
  * - It leaves the room of a small or nearly full store to the backups.
- * - Release 0.13 refuses an index that names a journal in rows. So there is none beside such a member.
  */
-import { entriesIn } from '../../../host/links/known-members.ts'
 import { InvariantViolation } from '../../../model/invariant.ts'
 import { later, ZERO, type Zxid } from '../../../model/zxid.ts'
 import { queueMicrotask } from '../../../platform/timers.ts'
@@ -14,7 +12,6 @@ import type { Frame } from '../../../store/journal/frames.ts'
 import type { JournalWriter } from '../../../store/journal/journal-writer.ts'
 import type { JournalOwner } from '../../../store/journal/stored-journal.ts'
 import { callStore } from '../../../store/store-call.ts'
-import { readsRows } from '../record.ts'
 import type { StoreContext } from '../store-task.ts'
 import type { Uploader } from './uploader.ts'
 
@@ -87,7 +84,7 @@ export class JournalKeeper {
       })
   }
 
-  /** Call it on the last voter, after its last upload. Release 0.13 can then open the store. */
+  /** Call it on the last voter, after its last upload. The store then has no journal for a restore to read. */
   async drop(signal: AbortSignal): Promise<void> {
     const { journal } = this.#context.store.backups
     this.close()
@@ -105,7 +102,7 @@ export class JournalKeeper {
     const { host, options, store } = this.#context
     const [{ journal }, { objects }, writer] = [store.backups, store, this.#writer]
     const isDue = this.#isWanted && options.clock.now() >= this.#opensAt
-    const mayHave = (writer !== undefined || isDue) && this.#allRead && (await this.#hasRoom(signal))
+    const mayHave = (writer !== undefined || isDue) && (await this.#hasRoom(signal))
     const isCurrent = writer !== undefined && journal.id === writer.id && objects.secretsId === this.#secretsId
     // The stop of the last voter waits for this review, so each call in it needs a limit.
     const limits = { clock: options.clock, signal }
@@ -117,16 +114,11 @@ export class JournalKeeper {
     if (mayHave) {
       this.#secretsId = objects.secretsId
       this.#writer = await journal.open(this.#owner, signal)
-      if (this.#isClosed || !this.#allRead) this.#closeWriter()
+      if (this.#isClosed) this.#closeWriter()
     }
     if (this.#writer !== undefined || journal.id === undefined) return
     await journal.drop(this.#owner, signal)
     host.publish()
-  }
-
-  get #allRead(): boolean {
-    const { list, appliedList } = this.#context.host.core.status
-    return this.#context.store.objects.traits.rows === undefined || entriesIn(list, appliedList).every(readsRows)
   }
 
   async #hasRoom(signal: AbortSignal): Promise<boolean> {

@@ -79,7 +79,7 @@ describe('encryption with a secret', () => {
       ...(await bench.refusal(make(), await bench.listen(unencrypted()))),
       ...(await bench.refusal(unencrypted(), await bench.listen(make()))),
     ]) {
-      expect(error.message).to.match(/HANDSHAKE_REFUSED.*cannot encrypt: upgrade .* to release 0.13 first/)
+      expect(error.message).to.match(/HANDSHAKE_REFUSED.*cannot encrypt: upgrade .* to release 0.14 first/)
       expect(healthCodeOf(error)).to.equal('link-refused')
     }
   })

@@ -1,8 +1,6 @@
 /**
  * Z34: what an early commit must not change. Z21 checks that it is a commit (broadcast.ts).
- * - C20: UPTODATE covers what any client had seen when the learner acknowledged NEWLEADER. For a peer of the former
- *   release, the commits before the answer to `revalidate` cover what any client had seen when that arrived.
- * - Z23: such a peer gets no message that it does not know.
+ * - C20: UPTODATE covers what any client had seen when the learner acknowledged NEWLEADER.
  * - Z28: no follower commits a change of the members before its leader.
  */
 import type { Effect } from '../../../../lib/core/effect.ts'
@@ -27,11 +25,8 @@ const NOTHING: Seen = { zxid: ZERO, epoch: 0 }
 
 /** The leader's end of a link. */
 interface LinkState {
-  readonly isFormerRelease: boolean
   committed: Zxid
   seenAtNewLeader: Seen
-  /** What had been seen at each unanswered confirmation, by its session. */
-  readonly seenAtRevalidate: Map<string, Seen>
 }
 
 export class EarlyCommitChecker implements WorldObserver {
@@ -53,10 +48,8 @@ export class EarlyCommitChecker implements WorldObserver {
   }
 
   stepped(_peer: SimulatedPeer, input: Input): void {
-    if (input.kind === 'linked') {
-      const { link, isFormerRelease = false } = input
-      this.#links.set(link, { isFormerRelease, committed: ZERO, seenAtNewLeader: NOTHING, seenAtRevalidate: new Map() })
-    } else if (input.kind === 'message') this.#received(this.#links.get(input.link), input.message)
+    if (input.kind === 'linked') this.#links.set(input.link, { committed: ZERO, seenAtNewLeader: NOTHING })
+    else if (input.kind === 'message') this.#received(this.#links.get(input.link), input.message)
   }
 
   performed(peer: SimulatedPeer, effect: Effect): void {
@@ -68,8 +61,6 @@ export class EarlyCommitChecker implements WorldObserver {
   #received(link: LinkState | undefined, message: PeerMessage): void {
     if (link === undefined) return
     if (message.kind === 'ackNewLeader') link.seenAtNewLeader = this.#seen
-    if (message.kind === 'revalidate' && link.isFormerRelease && message.session.startsWith('00'))
-      link.seenAtRevalidate.set(message.session, this.#seen)
   }
 
   #sent(peer: SimulatedPeer, link: LinkState, message: PeerMessage): void {
@@ -85,10 +76,7 @@ export class EarlyCommitChecker implements WorldObserver {
     else if (message.kind === 'upToDate') {
       link.committed = message.committed
       covers(link.seenAtNewLeader, 'UPTODATE')
-    } else if (message.kind === 'revalidated')
-      covers(link.seenAtRevalidate.get(message.session) ?? NOTHING, 'its answer')
-    else if (message.kind === 'leaderAck') {
-      if (link.isFormerRelease) throw new Violation('Z23', `peer ${peer.id} sends leaderAck to the former release`)
+    } else if (message.kind === 'leaderAck') {
       const list = this.#ledger.world.lists.at(message.zxid)
       if (isAfter(list.zxid, message.committed))
         throw new Violation('Z28', `peer ${peer.id} lets a follower commit the list of ${formatZxid(list.zxid)} early`)

@@ -1,6 +1,4 @@
 /** Peer 3 leads. Follower 2 commits before it, while follower 1 stalls, joins or has a slow disk. */
-import { LinkTable } from '../../../../lib/core/link-table.ts'
-import { LeaderRequests } from '../../../../lib/core/pipeline/leader/leader-requests.ts'
 import { EarlyCommit } from '../../../../lib/core/zab/early-commit.ts'
 import { LeaderSynchronization } from '../../../../lib/core/zab/leader-synchronization.ts'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.ts'
@@ -18,8 +16,8 @@ function commitEarly(script: Script, writer: Writer): Zxid {
   return script.zxidOf(call)
 }
 
-function stall(formerPeer?: number): void {
-  const script = Script.begin(3, { formerPeer })
+function stall(): void {
+  const script = Script.begin(3)
   const writer = script.client(2)
   script.allHaveAll()
   script.holdDisk(1, 'append')
@@ -45,19 +43,6 @@ const confirmsCommits: Bug = {
     ),
 }
 
-const answersAtOnce: Bug = {
-  name: 'the leader confirms the former release before it has committed its own acknowledgement',
-  rows: ['C20'],
-  apply: () =>
-    replaceMethod(LeaderRequests.prototype, 'revalidateFor', revalidateFor => {
-      return function (this: LeaderRequests, from, revalidate, now) {
-        const undo = replaceMethod(LinkTable.prototype, 'isFormerRelease', () => () => false)
-        revalidateFor.call(this, from, revalidate, now)
-        undo()
-      }
-    }),
-}
-
 const upToDateAtOnce: Bug = {
   name: 'a follower that joins does not wait for what another has committed early',
   rows: ['C20'],
@@ -77,28 +62,25 @@ const noCommitLater: Bug = {
 }
 
 describe('an early commit', () => {
-  plays('C20: is applied by a peer that has stalled before it serves', () => stall(), confirmsCommits)
+  plays('C20: is applied by a peer that has stalled before it serves', stall, confirmsCommits)
 
-  plays('C20: is committed before a stalled peer of the former release gets its answer', () => stall(1), answersAtOnce)
-
-  for (const formerPeer of [undefined, 1])
-    plays(
-      `C20: is committed before a follower ${formerPeer ? 'of the former release ' : ''}gets UPTODATE`,
-      () => {
-        const script = Script.begin(3, { formerPeer })
-        const writer = script.client(2)
-        const newLeader = script.holdLink(1, 3, ['ackNewLeader'])
-        script.reset(1, 3)
-        script.until('1 has acknowledged NEWLEADER', () => newLeader.waiting)
-        script.holdDisk(1, 'append')
-        commitEarly(script, writer)
-        newLeader.release()
-        script.run(50)
-        script.reached('1 waits', !script.status(1).serving)
-        script.end()
-      },
-      upToDateAtOnce,
-    )
+  plays(
+    'C20: is committed before a follower gets UPTODATE',
+    () => {
+      const script = Script.begin(3)
+      const writer = script.client(2)
+      const newLeader = script.holdLink(1, 3, ['ackNewLeader'])
+      script.reset(1, 3)
+      script.until('1 has acknowledged NEWLEADER', () => newLeader.waiting)
+      script.holdDisk(1, 'append')
+      commitEarly(script, writer)
+      newLeader.release()
+      script.run(50)
+      script.reached('1 waits', !script.status(1).serving)
+      script.end()
+    },
+    upToDateAtOnce,
+  )
 
   plays(
     'Z22: does not make a follower wait for its own disk',

@@ -36,7 +36,6 @@ class Race {
         reconfigurable: false,
         isUnsynced: () => false,
         isVolatile: () => false,
-        isFormerRelease: () => false,
         earlyCommit: this.zab.leader().earlyCommit,
         epoch: 1,
         established: true,
