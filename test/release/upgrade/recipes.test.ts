@@ -58,7 +58,7 @@ describe('a recipe of the former release', function () {
     expect(runs).to.deep.equal(['old 14', 'old 15', 'old 18', 'old 19', 'own 20', 'own 21'])
   })
 
-  it('K25: takes no request, leaves a waiting one to this release, and repeats a triggered run', async () => {
+  it('K25: repeats a triggered run of this release, and takes a request that waits', async () => {
     const runs: string[] = []
     const dues = new Set<number>()
     const begin = async (by: string, Kind: typeof Schedule, job = (_: DueRun): unknown => undefined) => {
@@ -75,9 +75,7 @@ describe('a recipe of the former release', function () {
     await begin('next', Schedule)
     for (let requests = 0; requests < 2; requests++) await schedule.trigger().then(() => ensemble.advance(1000))
     await stopOwn()
-    expect((await refused(schedule.trigger(), 'UNIMPLEMENTED')).message).to.include('0.13')
-    expect(runs).to.deep.equal(['own 1', 'old 2'])
     await stopOld()
-    expect([runs, dues.size]).to.deep.equal([['own 1', 'old 2', 'next 1'], 2])
+    expect([runs, dues.size]).to.deep.equal([['own 1', 'old 2', 'old 1'], 2])
   })
 })
