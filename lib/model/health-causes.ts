@@ -111,6 +111,8 @@ export interface HealthCause {
   readonly blocking: boolean
   /** The other member that the cause is about. Absent if it is about this peer or the whole ensemble. */
   readonly member?: PeerId
+  /** The peer has failed, so only a restart helps, and `/livez` fails. Absent otherwise. */
+  readonly failed?: true
 }
 
 /** What `health()` says about stopping this member. */
@@ -184,14 +186,16 @@ export const silenceReasons = {
 /** The errors of Node.js, and of LevelDB on POSIX and Windows, for a full volume or an exhausted quota. */
 const NO_SPACE = /ENOSPC|EDQUOT|No space left|quota exceeded|not enough space/i
 
-/** The prefix of a failed peer's reason. */
-export const FAILED = 'failed: '
+/** A cause that only a restart ends. */
+export function failedCause(code: HealthCode, message: string, next?: string): HealthCause {
+  return { ...blockingCause(code, `failed: ${message}`, next), failed: true }
+}
 
 /** The cause of a peer that has failed with this error. */
 export function failure({ code, message }: { readonly code: ErrorCode; readonly message: string }): HealthCause {
   const ofDisk = NO_SPACE.test(message) ? 'disk-full' : 'disk-failed'
   const named = code === 'STORAGE_FAILED' ? ofDisk : code === 'DATA_CORRUPT' ? 'disk-damaged' : 'peer-failed'
-  return blockingCause(named, `${FAILED}${message}`)
+  return failedCause(named, message)
 }
 
 /** The log fields that name a cause. */

@@ -8,7 +8,7 @@
 import { WAITS_FOR } from '../host/peer-class.ts'
 import { type Reports, reportsOf } from '../host/status/peer-inspection.ts'
 import { ZooKeeperError } from '../model/errors.ts'
-import { FAILED, failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.ts'
+import { failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.ts'
 import { checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.ts'
 import { forLater, type HttpResponse, isRead, isSent, respond } from './http-adapter.ts'
 import { Readiness, type ReadinessOptions, readinessChecks } from './readiness.ts'
@@ -50,7 +50,7 @@ export function probe(path: Exclude<HealthPath, '/readyz'>, { health, isOpen }: 
 
 /** The code alone is ambiguous: a peer with a damaged disk has either failed or waits for its repair. */
 function hasFailed({ causes: [first] }: Health): boolean {
-  return first !== undefined && (first.code === 'thread-silent' || first.message.startsWith(FAILED))
+  return first !== undefined && (first.code === 'thread-silent' || first.failed === true)
 }
 
 /** Anything that reports its health, such as a peer. */

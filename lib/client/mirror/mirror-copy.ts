@@ -55,11 +55,11 @@ export class MirrorCopy<T> implements DecodedZnodes {
     codec: Codec<T>,
     chroot: Chroot,
     others: SharedMirrors,
-    decodes?: (name: string) => boolean,
+    decodes: (name: string) => boolean = () => true,
+    isOfMap = false,
   ) {
-    this.#decodes = decodes ?? (() => true)
-    // A shared value decodes only its root.
-    this.isOfMap = decodes?.('key') === true
+    this.#decodes = decodes
+    this.isOfMap = isOfMap
     this.#root = root
     this.#codec = codec
     this.#boundCodec = bindCodec(codec)

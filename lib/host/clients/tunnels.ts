@@ -5,6 +5,7 @@
  * - The server of ZooKeeper's protocol is created for the first client. If that fails, the next client tries again.
  */
 import { reasonIn } from '../../model/errors.ts'
+import type { HealthCode } from '../../model/health-causes.ts'
 import { bootstrapIdOf } from '../../model/members/lineage.ts'
 import { encodeRefusal, type Refusal } from '../../platform/transport/handshake.ts'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.ts'
@@ -85,8 +86,9 @@ export class Tunnels implements Endpoint {
 
   #accept(connection: Connection, hello: Uint8Array): ConnectionHandlers {
     let isClosed = false
-    const refuse = (refusal: Refusal): void => {
+    const refuse = (refusal: Refusal, health?: HealthCode): void => {
       connection.send([encodeRefusal(refusal)])
+      if (health !== undefined) connection.send([new TextEncoder().encode(health)])
       connection.close()
     }
     const admit = (server: TunnelServer): void => {
@@ -99,7 +101,10 @@ export class Tunnels implements Endpoint {
       if (this.#host.store === undefined) return refuse({ code: 'CLOSED', reason: 'it is starting' })
       // ZooKeeper's protocol could only close the connection, and the client may well be able to read the store.
       const noLease = this.#host.core.status.readOnly ? undefined : this.#host.store.missingLease.cause
-      if (noLease) return refuse({ code: 'CLOSED', reason: `it does not serve (${noLease.code}): ${noLease.message}` })
+      if (noLease !== undefined) {
+        const { code, message } = noLease
+        return refuse({ code: 'CLOSED', reason: `it does not serve (${code}): ${message}` }, code)
+      }
       connection.send([encodeTunnelHello(id)])
       this.#served.set(connection, server.accept(connection))
     }

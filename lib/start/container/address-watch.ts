@@ -8,7 +8,7 @@
 import { durable } from '../../client/durable.ts'
 import type { OpenedPeer } from '../../host/peer.ts'
 import { readRecent, readRenewed } from '../../host/status/peer-inspection.ts'
-import { blockingCause, FAILED, type Health, type HealthCause, withCause } from '../../model/health-causes.ts'
+import { failedCause, type Health, type HealthCause, withCause } from '../../model/health-causes.ts'
 import { SESSION_CLOSE_MS } from '../../model/timing.ts'
 import type { ClientClock, Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
@@ -56,7 +56,7 @@ export class AddressWatch {
     if (this.#loss === undefined) return health
     const { cause, strandedSince = Number.POSITIVE_INFINITY } = this.#loss
     const hasFailed = !health.ok && this.#dependencies.clock.now() - strandedSince >= STRANDED_MS
-    return withCause(health, hasFailed ? blockingCause(cause.code, FAILED + cause.message, cause.next) : cause)
+    return withCause(health, hasFailed ? failedCause(cause.code, cause.message, cause.next) : cause)
   }
 
   /** Resolves when the member may move, or the signal has aborted. */

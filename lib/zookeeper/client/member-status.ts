@@ -2,8 +2,10 @@
  * Queries servers for their role and zxid with the four-letter word `srvr`. vivarium and Apache ZooKeeper enable it by
  * default. It needs no session, so it works without a quorum.
  */
+
 import { isIP } from 'node:net'
 import type { Client } from '../../client/client.ts'
+import type { HealthCode } from '../../model/health-causes.ts'
 import { clientAddressOf, readConfigText } from '../../model/members/server-lines.ts'
 import type { Crash } from '../../model/messages/inspection.ts'
 import { waitFor } from '../../platform/waits.ts'
@@ -105,13 +107,13 @@ function ask(
 ): Promise<MemberStatus> {
   signal.throwIfAborted()
   let answer = ''
-  const statusWith = (problem: string): MemberStatus => ({
+  const statusWith = (problem: string, health?: HealthCode): MemberStatus => ({
     server: formatServer(endpoint),
-    ...(answer ? statusIn(answer) : statusOfFailure(problem)),
+    ...(answer ? statusIn(answer) : statusOfFailure(problem, health)),
   })
   const atLimit = (limit: string) => statusWith(limit === 'signal' ? 'interrupted' : `no answer within ${timeoutMs} ms`)
   return waitFor(dependencies.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
-    const end = (problem: string): void => resolve(statusWith(problem))
+    const end = (problem: string, health?: HealthCode): void => resolve(statusWith(problem, health))
     const socket = dependencies.dial(endpoint, {
       opened: () => socket.write(Buffer.from(word)),
       data: bytes => {
@@ -125,11 +127,8 @@ function ask(
 }
 
 /** A member whose fleet has no lease gives the reason at its peer port (host/clients/tunnels.ts). */
-function statusOfFailure(problem: string): Omit<MemberStatus, 'server'> {
-  const [, code, why] = /^it does not serve \((store-[a-z]+)\): (\P{Cc}+)/u.exec(problem) ?? []
-  return code === undefined
-    ? { role: 'unreachable', problem }
-    : { role: 'looking', problem: why!, storeProblems: [code] }
+function statusOfFailure(problem: string, health: HealthCode | undefined): Omit<MemberStatus, 'server'> {
+  return health === undefined ? { role: 'unreachable', problem } : { role: 'looking', problem, storeProblems: [health] }
 }
 
 function statusIn(answer: string): Omit<MemberStatus, 'server'> {

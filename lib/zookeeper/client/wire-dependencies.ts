@@ -1,6 +1,7 @@
 /** The dependencies of a remote client: sockets, DNS, clock and randomness. The simulation supplies its own. */
 
 import type { ClientRandom } from '../../client/channel/retry.ts'
+import type { HealthCode } from '../../model/health-causes.ts'
 import type { ClientClock } from '../../platform/clock.ts'
 import type { PathServer } from './connect-string.ts'
 
@@ -18,7 +19,8 @@ export interface SocketHandlers {
   data(bytes: Uint8Array): void
   /** The server is about to stop, and still answers the requests in flight. */
   draining?(): void
-  closed(why: string): void
+  /** @param health why a member of a fleet has refused the connection: no leader gets a lease from the store */
+  closed(why: string, health?: HealthCode): void
 }
 
 export interface WireSocket {

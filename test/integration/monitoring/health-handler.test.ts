@@ -64,7 +64,7 @@ describe('healthHandler', function () {
     ['has no quorum', lonely, 200, 503, 200],
     ['leads but is partitioned from all members', having(warningCause('cut-off', 'cut off')), 200, 503, 200],
     ['waits for its repair', having(blockingCause('disk-damaged', 'damaged')), 200, 503, 200],
-    ['has failed of damage', having(blockingCause('disk-damaged', 'failed: a checksum')), 503, 503, 503],
+    ['has failed of damage', having({ ...blockingCause('disk-damaged', 'a checksum'), failed: true }), 503, 503, 503],
     ['has a silent thread', having(blockingCause('thread-silent', 'not serving')), 503, 503, 503],
   ] as const)
     it(`answers ${live}, ${ready}, ${started} for a peer that ${what}`, async () => {

@@ -11,7 +11,7 @@ import type { PeerHost } from '../../../lib/host/peer-host.ts'
 import { LocalPeer } from '../../../lib/host/running-peer.ts'
 import type { SteppedCore } from '../../../lib/host/stepped-core.ts'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.ts'
-import { blockingCause } from '../../../lib/model/health-causes.ts'
+import { failedCause } from '../../../lib/model/health-causes.ts'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../../lib/model/ids.ts'
 import { InvariantViolation } from '../../../lib/model/invariant.ts'
 import type { Proposal } from '../../../lib/model/messages/txn.ts'
@@ -196,7 +196,7 @@ describe('peer host', () => {
         safeToStop: true,
         ok: false,
         reasons: [`failed: ${failure!.message}`],
-        causes: [blockingCause('peer-failed', `failed: ${failure!.message}`)],
+        causes: [failedCause('peer-failed', failure!.message)],
       })
       expect(hasCode(await peer.client().catch((reason: unknown) => reason), 'INTERNAL')).to.equal(true)
       expect(hasCode(await peer.serving().catch((reason: unknown) => reason), 'INTERNAL')).to.equal(true)

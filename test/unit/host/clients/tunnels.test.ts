@@ -7,6 +7,7 @@ import { bootstrapIdField } from '../../../../lib/model/members/lineage.ts'
 import { refusalIn } from '../../../../lib/platform/transport/handshake.ts'
 import type { Connection } from '../../../../lib/platform/transport/transport.ts'
 import { encodeTunnelHello } from '../../../../lib/platform/transport/tunnel.ts'
+import { dialMember } from '../../../../lib/zookeeper/client/fleet/dial-member.ts'
 import { turns } from '../../../support/until.ts'
 
 describe('a member with clients at its peer port', () => {
@@ -55,7 +56,15 @@ describe('a member with clients at its peer port', () => {
 
   it('refuses a client with the reason while the store keeps the fleet from its lease', async () => {
     missingLease.cause = blockingCause('store-unavailable', 'the database is down')
-    expect(refusalIn((await client()).sent[0]!)).to.include('(store-unavailable): the database is down')
+    const { sent } = await client()
+    expect(refusalIn(sent[0]!)).to.include('(store-unavailable): the database is down')
+    const ends: unknown[] = []
+    const start = ({ frame }: ConnectionHandlers) => sent.map(bytes => frame(bytes))
+    const transport = { dial: async () => ({ start, send() {}, destroy() {} }) as unknown as Connection }
+    const handlers = { opened() {}, data() {}, closed: (...end: unknown[]) => ends.push(end) }
+    dialMember(transport, { address: 'a', bootstrapId: undefined }, handlers)
+    await turns(1)
+    expect(ends).to.eql([['it does not serve (store-unavailable): the database is down', 'store-unavailable']])
   })
 
   it('waits 1 s for a frozen client, and only once in a leave and its close', async () => {
