@@ -168,7 +168,7 @@ export class DoubleBarrier {
         }
         await unlessAborted(signal, contender.leave())
       } catch (error) {
-        contender.leave().catch(() => undefined)
+        contender.abandon()
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
       }
     }

@@ -11,10 +11,11 @@ import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { SHORT_LIST_MAX } from '../../model/messages/watch-event.ts'
 import type { Acl } from '../../model/tree/acl.ts'
 import { joinPath, nameOf } from '../../model/tree/path.ts'
+import { noteRemoval, untilRemoved } from './abandoned.ts'
 import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.ts'
 import { GroupedWrites } from './grouped-writes.ts'
 import { type Parent, readParent } from './protection.ts'
-import { answered, isUnknown, Retry, unlessAborted, untilEnd } from './scope.ts'
+import { answered, isUnknown, isWithoutWait, Retry, unlessAborted, untilEnd } from './scope.ts'
 import { staleFenceCheck } from './stale-fence.ts'
 import { type AnyClient, missingChroot, ownPaths, uuid, withStats } from './znodes.ts'
 
@@ -30,6 +31,8 @@ export interface OwnContender {
   readonly siblings?: readonly string[] | undefined
   /** Deletes the znode and those created with it. Resolves when they are gone, at the latest with their session. */
   readonly leave: () => Promise<void>
+  /** `leave` for a call that has failed, and does not wait for it. */
+  readonly abandon: () => void
 }
 
 export interface Joining {
@@ -75,6 +78,7 @@ export async function createContender(
 export async function createContenders(zk: AnyClient, joining: Joining, signal: AbortSignal): Promise<OwnContender[]> {
   const internals = internalsOf(zk)
   const path = joining.parents[0]!
+  if (isWithoutWait(signal)) await untilRemoved(zk, joining.parents, signal)
   const limits = joins.getOrInsertComputed(internals, () => new Map())
   const limit = limits.getOrInsertComputed(path, () => new Joins(callsAtOnce(internals, JOINS_AT_ONCE)))
   await limit.acquire(signal)
@@ -115,6 +119,7 @@ class ContenderZnodes {
   /** Resolves with undefined if the znodes are gone already, as at the end of their session, or are stale. */
   async join(signal: AbortSignal): Promise<OwnContender[] | undefined> {
     const leave = (): Promise<void> => untilEnd(this.#session, over => this.#delete(over))
+    const abandon = (): void => noteRemoval(this.#zk, this.#joining.parents, leave())
     const isFenceStale = staleFenceCheck(this.#zk)
     try {
       const created = await answered(this.#internals, signal, () => this.#create(signal))
@@ -131,11 +136,12 @@ class ContenderZnodes {
           isAlone,
           siblings,
           leave,
+          abandon,
         }))
       await this.#delete(signal)
     } catch (error) {
       this.#owner()
-      if (this.#hasWritten) leave().catch(() => undefined)
+      if (this.#hasWritten) abandon()
       // The reason has the outcome `not-applied`, because nothing stays.
       signal.throwIfAborted()
       if (!hasCode(error, 'SESSION_EXPIRED')) throw error

@@ -5,19 +5,25 @@
  */
 import { internalsOf } from '../../client/session/client-internals.ts'
 import { type ErrorCode, hasCode } from '../../model/errors.ts'
+import { untilRemoved } from './abandoned.ts'
 import { PerPath } from './per-path.ts'
 import { answered, unlessAborted, type WaitOptions, withLimits } from './scope.ts'
 import type { AnyClient } from './znodes.ts'
 
 const syncs = new PerPath<() => Promise<object>>()
 
-/** @param admits shares its reads with the calls that have the same `owner` */
+/**
+ * @param paths of the wait queues
+ * @param admits shares its reads with the calls that have the same `owner`
+ */
 export async function admitsFreshly(
   zk: AnyClient,
+  paths: readonly string[],
   session: object,
   signal: AbortSignal,
   admits: (owner: object) => Promise<boolean>,
 ): Promise<boolean> {
+  await untilRemoved(zk, paths, signal)
   if (await admits(session)) return true
   const key = { zk, owner: session, path: '/' }
   return admits(

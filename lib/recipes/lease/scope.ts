@@ -30,7 +30,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * In ms. The call then rejects with OPERATION_TIMEOUT. With 0 it waits for no other process, and for the answers of
-   * the ensemble at most 5 s.
+   * the ensemble at most 5 s, or the client's `timeout` if that is shorter.
    * @default no limit for a call that waits for other processes or ends a lease, and otherwise the client's `timeout`
    */
   readonly timeout?: number | undefined
@@ -51,12 +51,19 @@ const deadlines = new WeakMap<AbortSignal, number>()
 /** How long the requests of a call with `timeout: 0` may take. It allows for twenty round trips between regions. */
 const REQUESTS_MS = 5000
 
+type LimitSource = Pick<ClientInternals, 'clock'> & Partial<Pick<ClientInternals, 'queuedCalls'>>
+
 const LIMIT_NAMES = ['signal', 'timeout', 'background']
 
 /** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
 export function beforeWaiting(signal: AbortSignal): void {
   endIfWithoutWait(signal)
   signal.throwIfAborted()
+}
+
+/** Whether this is the signal of a call with `timeout: 0`. */
+export function isWithoutWait(signal: AbortSignal): boolean {
+  return withoutWait.has(signal)
 }
 
 /** As `beforeWaiting`, but it only aborts the signal. */
@@ -77,7 +84,7 @@ export function optionalWaitEnd({ clock }: ClientInternals, signal: AbortSignal)
  * @param own the names of the call's options other than the limits
  */
 export async function withLimits<R>(
-  internals: Pick<ClientInternals, 'clock'>,
+  internals: LimitSource,
   what: string,
   options: ScopeOptions,
   work: (signal: AbortSignal) => Promise<R>,
@@ -118,7 +125,7 @@ export async function withClientTimeout<R>(
 
 /** Returns the clean-up. */
 function abortAtLimits(
-  internals: Pick<ClientInternals, 'clock'>,
+  internals: LimitSource,
   what: string,
   { signal, timeout }: WaitOptions,
   limits: AbortController,
@@ -126,7 +133,7 @@ function abortAtLimits(
   const { clock } = internals
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
-  const ms = timeout === 0 ? REQUESTS_MS : timeout
+  const ms = timeout === 0 ? Math.min(REQUESTS_MS, internals.queuedCalls?.timeoutMs ?? REQUESTS_MS) : timeout
   if (ms !== undefined) deadlines.set(limits.signal, clock.now() + ms)
   if (timeout === 0) withoutWait.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
   return onLimits(clock, { ms, signal }, limit =>

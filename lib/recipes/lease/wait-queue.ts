@@ -10,7 +10,15 @@ import { admitsFreshly } from './fresh-refusal.ts'
 import { KnownContenders, type WaitQueue } from './known-contenders.ts'
 import { Lease } from './lease.ts'
 import { PerPath } from './per-path.ts'
-import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, withLimits } from './scope.ts'
+import {
+  Retry,
+  type ScopeOptions,
+  unlessAborted,
+  untilDone,
+  type WaitOptions,
+  withClientTimeout,
+  withLimits,
+} from './scope.ts'
 import type { AnyClient } from './znodes.ts'
 
 export type { WaitQueue }
@@ -82,7 +90,7 @@ export async function leaseOrLeave(
     const lease = await wait(contender)
     if (lease !== undefined) return lease
   } catch (error) {
-    contender.leave().catch(() => undefined)
+    contender.abandon()
     throw signal.reason ?? error
   }
   await unlessAborted(signal, contender.leave())
@@ -131,12 +139,13 @@ export function tryGrant(
   const internals = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
     const session = await internals.nextSession({ signal })
-    if (!(await admitsFreshly(zk, session, signal, owner => admits(zk, owner, queue, signal)))) return undefined
+    if (!(await admitsFreshly(zk, [queue.path], session, signal, owner => admits(zk, owner, queue, signal))))
+      return undefined
     return contendOnce(zk, queue, data, signal, async contender =>
       (await isFirst(zk, queue, contender, signal)) ? new Lease({ zk, ...contender }) : undefined,
     )
   }
-  return withLimits(internals, `trying ${queue.path}`, options, signal =>
+  return withClientTimeout(internals, `trying ${queue.path}`, options, signal =>
     untilDone(internals, signal, () => attempt(signal)),
   )
 }

@@ -15,6 +15,7 @@ import type { Stat } from '../../client/values/stat.ts'
 import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import type { Acl } from '../../model/tree/acl.ts'
 import { joinPath } from '../../model/tree/path.ts'
+import { noteRemoval } from '../lease/abandoned.ts'
 import type { OwnContender } from '../lease/contender.ts'
 import type { Attempt, FastPath } from '../lease/fast-path.ts'
 import { Lease } from '../lease/lease.ts'
@@ -244,7 +245,7 @@ export class Permits {
       await remove(signal)
       return undefined
     } catch (error) {
-      leave().catch(() => undefined)
+      noteRemoval(zk, [leases], leave())
       throw error
     }
   }

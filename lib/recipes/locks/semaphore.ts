@@ -14,7 +14,7 @@ import { admitsFreshly } from '../lease/fresh-refusal.ts'
 import type { Lease } from '../lease/lease.ts'
 import { PerPath } from '../lease/per-path.ts'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.ts'
-import { beforeWaiting, untilDone, type WaitOptions, withLimits } from '../lease/scope.ts'
+import { beforeWaiting, untilDone, type WaitOptions, withClientTimeout, withLimits } from '../lease/scope.ts'
 import { contend, contendOnce, type WaitQueue } from '../lease/wait-queue.ts'
 import { members$ } from '../lease/wait-queue-view.ts'
 import type { AnyClient } from '../lease/znodes.ts'
@@ -87,7 +87,7 @@ export class Semaphore {
    * @example await using lease = await semaphore.acquire({ permits: 2, signal })
    */
   acquire(options: PermitOptions = {}): Promise<Lease> {
-    return this.#withLimits('waiting for', options, async (wanted, signal) => {
+    return this.#withLimits(withLimits, 'waiting for', options, async (wanted, signal) => {
       const lease = options.timeout === 0 ? await this.#try(wanted, signal) : undefined
       if (lease !== undefined) return lease
       beforeWaiting(signal)
@@ -129,11 +129,12 @@ export class Semaphore {
    * Takes permits if there are enough for this call and all waiters. Otherwise resolves with undefined, without
    * waiting for a permit. It may also resolve with undefined while a Curator or kazoo client is acquiring.
    * If a waiter leaves the permits untaken, the call waits for 1 s and then evicts it.
+   * Rejects with OPERATION_TIMEOUT after `timeout` ms, which is the client's `timeout` by default.
    *
    * @example await using lease = await semaphore.tryAcquire(); if (lease === undefined) return
    */
   tryAcquire(options: PermitOptions = {}): Promise<Lease | undefined> {
-    return this.#withLimits('trying', options, (wanted, signal) => this.#try(wanted, signal))
+    return this.#withLimits(withClientTimeout, 'trying', options, (wanted, signal) => this.#try(wanted, signal))
   }
 
   /** The holders, oldest first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
@@ -151,12 +152,13 @@ export class Semaphore {
   }
 
   #withLimits<R>(
+    limited: typeof withClientTimeout,
     what: string,
     options: PermitOptions,
     work: (wanted: number, signal: AbortSignal) => Promise<R>,
   ): Promise<R | Lease> {
     const internals = internalsOf(this.#zk)
-    return withLimits(
+    return limited(
       internals,
       `${what} ${this.path}`,
       options,
@@ -194,7 +196,8 @@ export class Semaphore {
     const session = await internalsOf(this.#zk).nextSession({ signal })
     await this.#permits.agreement(signal)
     const admits = (owner: object) => this.#withWaiters(session, waiters => waiters.admits(wanted, signal), owner)
-    if (!(await admitsFreshly(this.#zk, session, signal, admits))) return undefined
+    if (!(await admitsFreshly(this.#zk, [this.#queue.path, this.#permits.leases], session, signal, admits)))
+      return undefined
     return contendOnce(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
       if (!(await this.#withWaiters(contender.session, waiters => waiters.serves(contender, signal)))) return undefined
       return this.#permits.take({ contender, wanted, name: this.#name, isServed: true }, signal)

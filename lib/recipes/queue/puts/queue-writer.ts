@@ -17,6 +17,7 @@ import { hasCode, ZooKeeperError } from '../../../model/errors.ts'
 import type { Acl } from '../../../model/tree/acl.ts'
 import { joinPath, nameOf, parentOf } from '../../../model/tree/path.ts'
 import { NEVER_ABORTS } from '../../../platform/waits.ts'
+import { noteRemoval } from '../../lease/abandoned.ts'
 import { createContenders, type OwnContender } from '../../lease/contender.ts'
 import { type Attempt, FastPath } from '../../lease/fast-path.ts'
 import { inOneSession, once } from '../../lease/once.ts'
@@ -199,6 +200,7 @@ export class QueueWriter {
     } catch (error) {
       // If this fails, the reservation goes with the session.
       const left = reservation.leave().catch(() => undefined)
+      noteRemoval(zk, [layout.puts], left)
       if (hasCode(error, 'QUEUE_FULL')) await unlessAborted(signal, left)
       throw error
     }
