@@ -1,4 +1,6 @@
 /** Access control lists, identities and schemes as values. core/tree/access.ts decides what an ACL allows. */
+
+/** The permissions of an ACL entry. Add them to grant several, as in `Permission.READ + Permission.WRITE`. */
 export const Permission = { READ: 1, WRITE: 2, CREATE: 4, DELETE: 8, ADMIN: 16, ALL: 31 } as const
 
 /** The permissions of one identity. `perms` has the bits of `Permission`. */

@@ -51,6 +51,7 @@ type Members = ReadonlySet<string>
 const listings = new PerPath<(signal: AbortSignal) => Promise<Members>>()
 
 /**
+ * Lets a number of processes begin a step together, and end it together.
  * An instance is one member at a time. It may enter again after it has left.
  *
  * @example

@@ -11,6 +11,7 @@ import type { AnyClient } from '../lease/znodes.ts'
 import { ANY_LOCK, FairLock, READERS, WRITERS } from './lock.ts'
 
 /**
+ * A lock that many readers hold together, or one writer alone.
  * Both sides have the methods of `Lock`. It is not reentrant: a holder that acquires either side may wait for itself.
  * A `Lock` or `MultiLock` at the same path counts as a writer.
  *

@@ -9,6 +9,7 @@ import { zookeeperCodes } from '../../../lib/model/errors.ts'
 import { root } from '../../support/built.ts'
 import { GENERATED } from '../markdown.ts'
 import { docs, textOf } from '../page-list.ts'
+import { listOfCalls } from './calls.ts'
 import { type Member, membersOf, split, table } from './doc-comments.ts'
 import { optionTables } from './option-tables.ts'
 
@@ -45,6 +46,7 @@ function metrics(prefix: string): string {
 
 export const tables: Readonly<Record<string, string>> = {
   ...optionTables,
+  calls: listOfCalls(),
   'errors-common': errors(commonCodes),
   'errors-of-calls': errors(otherCodes.filter(({ text }) => OUTCOME.test(text))),
   'errors-of-peers': errors(otherCodes.filter(({ text }) => !OUTCOME.test(text))),
