@@ -11,6 +11,7 @@ import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
 import type { DynamicConfig } from '../../model/members/member-list.ts'
 import type { Zxid } from '../../model/zxid.ts'
 import type { ResolvedAutopilot } from '../options/autopilot-options.ts'
+import { keepingOneDisk } from './disk-votes.ts'
 import { isExpected, type Plan, rules } from './rules.ts'
 import { EnsembleHealth, idsOf, isStandby, isTemporary, named, type Situation, without } from './voter-safety.ts'
 import { asStandby } from './voter-selection.ts'
@@ -31,7 +32,8 @@ export interface Decision {
   readonly failuresSurvived: number
 }
 
-export function decide(situation: Situation): Decision {
+/** @param isForecast the step has the voters that the leader aims at, even if it takes two changes to get them */
+export function decide(situation: Situation, isForecast = false): Decision {
   const ensemble = new EnsembleHealth(situation)
   const { former, version } = situation.list
   const survived = ensemble.failuresSurvived(ensemble.voters)
@@ -44,9 +46,10 @@ export function decide(situation: Situation): Decision {
     const plan = rule(ensemble)
     if (plan === undefined) continue
     if (typeof plan === 'string') waiting.push(plan)
-    else if (ensemble.hasQuorum(plan.voters) && ensemble.failuresSurvived(plan.voters) >= survived)
-      return { failuresSurvived, waiting: [], step: stepOf(ensemble, plan, version) }
-    else waiting.push(`${plan.why}, but too few of the other voters keep up with the leader`)
+    else if (ensemble.hasQuorum(plan.voters) && ensemble.failuresSurvived(plan.voters) >= survived) {
+      const voters = isForecast ? plan.voters : keepingOneDisk(ensemble, plan.voters)
+      return { failuresSurvived, waiting: [], step: stepOf(ensemble, { ...plan, voters }, version) }
+    } else waiting.push(`${plan.why}, but too few of the other voters keep up with the leader`)
   }
   return { failuresSurvived, waiting }
 }
@@ -82,9 +85,10 @@ export function votersAfterStop(
   caughtUp: ReadonlySet<PeerId>,
   options: ResolvedAutopilot,
   store?: Situation['store'],
+  takesTree?: boolean,
 ): readonly Member[] | undefined {
   const seen = (id: PeerId) => ({ caughtUp: caughtUp.has(id), forMs: Number.POSITIVE_INFINITY, awayMs: undefined })
-  const { step } = decide({
+  const situation: Situation = {
     list,
     leader: member,
     ledMs: Number.POSITIVE_INFINITY,
@@ -92,7 +96,9 @@ export function votersAfterStop(
     intents: new Map([[member, options.leaveOnClose ? 'leaving' : 'stopping']]),
     options,
     store,
-  })
+    takesTree,
+  }
+  const { step } = decide(situation, true)
   const members = changedMembers(list.members, step?.change ?? {})
   const voters = votersOf({ members })
   return voters.has(member) || !votersOf(list).has(member) ? undefined : members.filter(({ id }) => voters.has(id))

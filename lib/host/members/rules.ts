@@ -1,11 +1,12 @@
 /**
  * The rules of autopilot. Each proposes the next voters, gives a reason to wait, or is skipped.
  *
- * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum. The exception
- *   is a single voter: any standby takes over while it restarts.
+ * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum. The exceptions
+ *   are a store that keeps the data, and a single voter: any standby takes over while it restarts.
  * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
  */
 import type { Member } from '../../model/members/ensemble-config.ts'
+import { preferDisks } from './disk-votes.ts'
 import { EXPECTED_MS } from './member-health.ts'
 import { shrinkToTwo, spreadNodes } from './node-rules.ts'
 import { type EnsembleHealth, isStandby, named, without } from './voter-safety.ts'
@@ -52,6 +53,7 @@ export const rules: readonly Rule[] = [
   spreadNodes,
   shrinkToTwo,
   spreadServices,
+  preferDisks,
   clearStandbys,
   reportCrashLoops,
 ]
@@ -109,7 +111,7 @@ function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
 function withoutDependence(ensemble: EnsembleHealth, voters: readonly Member[]): readonly Member[] {
   const hadMajority = ensemble.voters.filter(({ stay }) => stay === 'permanent').length > ensemble.voters.length / 2
   if (ensemble.breaksTies && voters.length === 2) return voters
-  if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.sparePermanent >= 0))) return voters
+  if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.needsPermanent))) return voters
   let fewer = voters
   for (const voter of temporaryAmong(ensemble, voters))
     if (!ensemble.hasPermanentQuorum(fewer)) fewer = without(fewer, [voter])
@@ -127,7 +129,8 @@ function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
   const relieved = without(stopping, voters)
   if (relieved.length === 0 || ensemble.failuresSurvived(voters) < 0) return undefined
   const losesPermanent = ensemble.hasPermanentQuorum(ensemble.voters) && !ensemble.hasPermanentQuorum(voters)
-  if (losesPermanent && !(ensemble.options.voters === 1 && voters.length === 1)) return undefined
+  if (losesPermanent && !ensemble.storeKeepsData && !(ensemble.options.voters === 1 && voters.length === 1))
+    return undefined
   return { voters, why: `${named('voter', relieved)} asked to stop` }
 }
 
@@ -205,7 +208,7 @@ function preferPermanent(ensemble: EnsembleHealth): ReturnType<Rule> {
       const moreInZone = votesInZone(others, standby) - votesInZone(others, former)
       return moreInZone < 0 || (moreInZone === 0 && keepsNodes(voters, standby, former))
     }
-    const free = without(permanent, voters)
+    const free = without(permanent, voters).filter(standby => ensemble.mayVote(standby, former))
     const able = ensemble.hasPermanentQuorum(voters) ? free.filter(ensemble.isSteady).filter(keepsSpread) : free
     if (able.length > 0) voters = withMore(ensemble, others, able, 1)
   }
@@ -235,7 +238,8 @@ function replace(ensemble: EnsembleHealth): ReturnType<Rule> {
 
 function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, wanted } = ensemble
-  const ready = ensemble.ready.filter(ensemble.isReliable)
+  const isAble = (standby: Member) => ensemble.isReliable(standby) && ensemble.mayVote(standby)
+  const ready = ensemble.ready.filter(isAble)
   if (!ensemble.isPlain || voters.length === wanted) return undefined
   const why = `${wantedVoters(ensemble)}, and the list has ${voters.length}`
   if (voters.length > wanted)
@@ -244,7 +248,7 @@ function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
     .filter(count => count > voters.length && count <= Math.min(wanted, voters.length + ready.length))
     .map(count => withMore(ensemble, voters, ready, count - voters.length))
   // The second voter of a fleet with a store waits for nothing: a tie-break takes its vote back within seconds.
-  const caughtUp = ensemble.breaksTies && voters.length === 1 ? ensemble.standbys.filter(ensemble.isReliable) : []
+  const caughtUp = ensemble.breaksTies && voters.length === 1 ? ensemble.standbys.filter(isAble) : []
   if (caughtUp.length > 0) choices.push(withMore(ensemble, voters, caughtUp, 1))
   if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
   const lasting = choices.filter(choice => ensemble.keepsPermanentQuorum(choice))
@@ -312,9 +316,9 @@ function reportCrashLoops({ voters, standbys, options, isCrashLooping }: Ensembl
 
 /** The list keeps enough permanent members for a majority, or temporary ones would get it while those are away. */
 function clearStandbys(ensemble: EnsembleHealth): ReturnType<Rule> {
-  const { voters, nonVoters, seen, options, sparePermanent } = ensemble
+  const { voters, nonVoters, seen, options, needsPermanent, sparePermanent } = ensemble
   const away = nonVoters.filter(member => isStandby(member) && (seen(member).awayMs ?? 0) >= options.replaceAfterMs)
-  const cleared = without(away, sparePermanent < 0 ? [] : away.filter(ensemble.isPermanent).slice(sparePermanent))
+  const cleared = without(away, needsPermanent ? away.filter(ensemble.isPermanent).slice(sparePermanent) : [])
   if (cleared.length === 0) return undefined
   return {
     voters,

@@ -41,6 +41,8 @@ export interface Situation {
   readonly intents?: ReadonlyMap<PeerId, Intent>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose' | 'stay'>
   readonly store?: Pick<StoreStatus, 'canPromote' | 'breaksTies'> | undefined
+  /** Whether the leader's store can take the whole tree. Undefined without one, or if the leader has not told. */
+  readonly takesTree?: boolean | undefined
   /** The members that the record in the store allows a vote. They can get it while the store fails. */
   readonly recorded?: ReadonlySet<PeerId>
   readonly twoVoters?: TwoVoters | undefined
@@ -61,12 +63,15 @@ export class EnsembleHealth {
   readonly canPromote: boolean
   /** Whether the store lets one of two voters go on alone. */
   readonly breaksTies: boolean
+  /** Whether the store has the data after a stop of all, so that the permanent members need not stay a quorum. */
+  readonly storeKeepsData: boolean
   /** Whether only two of three or more members should vote, because of their nodes. */
   readonly keepsTwoVoters: boolean
   /** How many members should vote. With `voters: 1` or a store, it depends on how many there are. */
   readonly wanted: number
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
   readonly sparePermanent: number
+  readonly #takesTree: Situation['takesTree']
   readonly #ended: Situation['ended']
   readonly #gone: Situation['gone']
   readonly #crashLooping: Situation['crashLooping']
@@ -76,6 +81,7 @@ export class EnsembleHealth {
   constructor(situation: Situation) {
     const { list, leader, ledMs, ended, gone, crashLooping, health, intents, options, store, recorded } = situation
     const voting = votersOf(list)
+    this.#takesTree = situation.takesTree
     this.#ended = ended
     this.#gone = gone
     this.#crashLooping = crashLooping
@@ -91,6 +97,7 @@ export class EnsembleHealth {
     this.standbys = this.canPromote ? standbys : standbys.filter(({ id }) => recorded?.has(id))
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
     this.breaksTies = this.isPlain && store?.breaksTies === true
+    this.storeKeepsData = store?.breaksTies === true && this.#takesTree === true
     const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter) && !this.hasEnded(voter))
     const reliable = standbys.filter(this.isReliable)
     const available = lasting.length + reliable.length
@@ -137,10 +144,19 @@ export class EnsembleHealth {
 
   readonly isReliable = (member: Member): boolean => this.isUp(member) && !this.isCrashLooping(member)
 
+  /** Whether the standby may get the vote of `former`, or else a further one. See disk-votes.ts. */
+  readonly mayVote = (standby: Member, former?: Member): boolean =>
+    this.#takesTree !== false || hasDisk(standby) || !(former ? [former] : this.voters).some(hasDisk)
+
   /** In a fleet that has just started, half the time of the oldest voter is long. */
   readonly hasRunLong = (member: Member): boolean => {
     const times = this.voters.map(this.seen).map(({ caughtUp, forMs }) => (caughtUp ? forMs : 0))
     return this.seen(member).forMs >= Math.min(LONG_RUN_MS, Math.max(...times) / 2)
+  }
+
+  /** Whether the list has enough permanent members for a quorum, and only their return ends a stop of all. */
+  get needsPermanent(): boolean {
+    return this.sparePermanent >= 0 && !this.storeKeepsData
   }
 
   /** The standbys that may get a vote. */
@@ -170,7 +186,7 @@ export class EnsembleHealth {
 
   /** False if these voters would depend on temporary members more than the present ones do, without need. */
   keepsPermanentQuorum(voters: readonly Member[]): boolean {
-    if (this.sparePermanent < 0 || this.wanted === 1 || this.hasPermanentQuorum(voters)) return true
+    if (!this.needsPermanent || this.wanted === 1 || this.hasPermanentQuorum(voters)) return true
     const count = (among: readonly Member[]) => among.filter(this.isPermanent).length
     return !this.hasPermanentQuorum(this.voters) && count(voters) >= count(this.voters)
   }
@@ -185,6 +201,10 @@ export class EnsembleHealth {
 
 export function isStandby({ role, standby }: Member): boolean {
   return role === 'observer' && standby === true
+}
+
+export function hasDisk({ volatile }: Member): boolean {
+  return volatile !== true
 }
 
 export function isTemporary({ stay }: Member): boolean {

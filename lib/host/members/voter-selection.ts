@@ -5,13 +5,14 @@
  * - Then they go to the zones with the fewest votes. Members without a zone count as one zone.
  * - Then they go to the nodes with the fewest votes. A member whose node is unknown shares it with no other.
  * - Where neither decides, permanent members come first and temporary ones last.
+ * - With a store, a disk comes before memory while the other voters have disks.
  * - Then come members that have run for long, the services with the fewest votes, and the longest run.
  * - A voter that restarts hands over to the newest member that has run for long. A rolling restart has most likely
  *   passed that one, whereas the oldest is still to restart, and would hand the vote on again.
  * - Where another voter will do, the leader keeps its vote, which saves an election.
  */
 import type { Member } from '../../model/members/ensemble-config.ts'
-import { type EnsembleHealth, isTemporary, nodesOf, without } from './voter-safety.ts'
+import { type EnsembleHealth, hasDisk, isTemporary, nodesOf, without } from './voter-safety.ts'
 
 export function votesInZone(voters: readonly Member[], { zone }: Member): number {
   return voters.filter(voter => voter.zone === zone).length
@@ -74,7 +75,8 @@ export function withSuccessors(
     const withVote = (standby: Member) => [...others, asVoter(standby, former)]
     const isShort = !ensemble.hasPermanentQuorum(voters, departing)
     const able = without(standbys, voters).filter(
-      standby => fits(standby, former) && ensemble.keepsPermanentQuorum(withVote(standby)),
+      standby =>
+        fits(standby, former) && ensemble.mayVote(standby, former) && ensemble.keepsPermanentQuorum(withVote(standby)),
     )
     const next = least(able, standby => [
       isShort ? stayCost(standby) : 0,
@@ -138,7 +140,14 @@ function asVoter({ standby: _, ...member }: Member, { weight, group }: Partial<M
 
 function costsAfterZone(ensemble: EnsembleHealth, voters: readonly Member[], standby: Member): number[] {
   const isRecent = !ensemble.hasRunLong(standby)
-  return [votesOnNode(voters, standby), stayCost(standby), Number(isRecent), votesInService(voters, standby)]
+  const makesWritesWait = ensemble.breaksTies && !hasDisk(standby) && voters.every(hasDisk)
+  return [
+    votesOnNode(voters, standby),
+    stayCost(standby),
+    Number(makesWritesWait),
+    Number(isRecent),
+    votesInService(voters, standby),
+  ]
 }
 
 /** A member that states no stay is between the two. */

@@ -3,15 +3,20 @@
  *
  * - Every member answers by itself, from the records of its core (core/liveness/liveness.ts).
  * - A voter that is stopping counts as stopped already. During a change, the former and the new voters need a quorum.
+ * - A rollout from disks to memory waits while the leader's store cannot take the tree (members/disk-votes.ts).
  * - The answer reserves nothing: two members that ask at the same time may both get a yes.
  */
 import { voterSetsOf } from '../../core/quorum/member-lists.ts'
 import { type Quorum, quorumInEach, quorumOf } from '../../core/quorum/quorum.ts'
 import type { HealthCause, StopSafety } from '../../model/health-causes.ts'
 import type { PeerId } from '../../model/ids.ts'
+import type { Member } from '../../model/members/ensemble-config.ts'
 import type { InspectedQuorum } from '../../model/messages/inspection.ts'
 import { sameZxid, ZERO } from '../../model/zxid.ts'
+import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.ts'
 import { votersAfterStop } from '../members/decide.ts'
+import { noVoteInMemory } from '../members/disk-votes.ts'
+import { hasDisk, isStandby } from '../members/voter-safety.ts'
 import { namedVoters } from './quorum-causes.ts'
 import type { StatusSource } from './status-report.ts'
 
@@ -25,15 +30,40 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
   const caughtUp = caughtUpMembers(host, causes)
   const settling = whyUnsettled(host, quorum, caughtUp)
   const rest = settling === undefined ? {} : { settling }
-  if (!quorum.voters.has(options.id) || survives(quorum, caughtUp, options.id)) return rest
-  if (keepsQuorumByHandover(host, caughtUp)) return rest
+  if (!quorum.voters.has(options.id)) return rest
+  const { lacksTree } = treeInStore(host)
+  const own = list.members.find(({ id }) => id === options.id)
+  const isOnDisk = lacksTree !== undefined && own !== undefined && hasDisk(own)
+  if (isOnDisk && isReplacedInMemory(host, own)) return { whyNotSafeToStop: noVoteInMemory(lacksTree), ...rest }
+  if (survives(quorum, caughtUp, options.id) || keepsQuorumByHandover(host, caughtUp)) return rest
   const lagging = [...quorum.voters].filter(id => id !== options.id && !caughtUp.includes(id))
-  const whyNotSafeToStop = !survives(quorum, quorum.voters, options.id)
+  const why = !survives(quorum, quorum.voters, options.id)
     ? 'the other voters are no quorum without this one'
     : leader === undefined
       ? 'this voter has no leader, and the next election may need it'
       : `the quorum needs this voter while it lacks ${namedVoters(lagging)}`
-  return { whyNotSafeToStop, ...rest }
+  const isHeldBack = isOnDisk && !list.members.every(hasDisk)
+  return { whyNotSafeToStop: isHeldBack ? `${why}, and ${noVoteInMemory(lacksTree)}` : why, ...rest }
+}
+
+/** As the leader sees it. Both are undefined if it has no store, or has not told. */
+function treeInStore({ core, store, departure }: StatusSource): Pick<AutopilotNotice, 'takesTree' | 'lacksTree'> {
+  const { leader, peer } = core.status
+  if (leader !== peer) return (leader && departure?.notices.get(leader)) ?? {}
+  if (store === undefined) return {}
+  const { lacksTree } = store
+  return lacksTree === undefined ? { takesTree: true } : { lacksTree }
+}
+
+/**
+ * Whether a rollout seems to take the disks from this service, and no other disk could take a vote.
+ * Another service in memory says nothing about the return of these disks.
+ */
+function isReplacedInMemory({ core, departure }: StatusSource, { service }: Member): boolean {
+  // Only the leader knows whether a standby is caught up.
+  const running = core.status.list.members.filter(({ id }) => departure?.linked.has(id) && !departure.departs(id))
+  if (running.some(member => isStandby(member) && hasDisk(member))) return false
+  return running.some(member => member.service === service && !hasDisk(member))
 }
 
 /**
@@ -58,13 +88,13 @@ function caughtUpMembers({ core, options, departure }: StatusSource, causes: rea
 }
 
 /** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */
-function keepsQuorumByHandover(
-  { core, options, departure, store }: StatusSource,
-  caughtUp: readonly PeerId[],
-): boolean {
+function keepsQuorumByHandover(host: StatusSource, caughtUp: readonly PeerId[]): boolean {
+  const { core, options, departure, store } = host
   const { list } = core.status
   if (options.autopilot === undefined || !departure?.isHeard || sameZxid(list.version, ZERO)) return false
-  const members = votersAfterStop(list, options.id, new Set(caughtUp), options.autopilot, store)
+  const tree = treeInStore(host)
+  const takesTree = tree.lacksTree === undefined && tree.takesTree
+  const members = votersAfterStop(list, options.id, new Set(caughtUp), options.autopilot, store, takesTree)
   return members !== undefined && quorumOf({ members }).isQuorum(caughtUp)
 }
 
@@ -79,13 +109,18 @@ function survives(quorum: Quorum, present: Iterable<PeerId>, stopped: PeerId): b
 function whyUnsettled(host: StatusSource, quorum: Quorum, caughtUp: readonly PeerId[]): string | undefined {
   const { id, clock, protocol, autopilot } = host.options
   const { list } = host.core.status
-  const isStandby = list.members.some(member => member.id === id && member.standby) && !quorum.voters.has(id)
-  const mayGetVote = autopilot !== undefined && isStandby && !sameZxid(list.version, ZERO)
+  const own = list.members.find(member => member.id === id)
+  const mayGetVote = autopilot !== undefined && own?.standby && !quorum.voters.has(id) && !sameZxid(list.version, ZERO)
   const isPromoting = mayGetVote || (autopilot !== undefined && list.former !== undefined)
   const promotionMs = isPromoting ? autopilot.replaceAfterMs + autopilot.promoteAfterMs : 0
   const limitMs = protocol.syncLimitTicks * protocol.tickMs + promotionMs
   if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
   const voters = [...quorum.voters]
+  const { lacksTree } = treeInStore(host)
+  if (mayGetVote && lacksTree !== undefined && !hasDisk(own)) {
+    const replaces = (voter: Member) => voters.includes(voter.id) && hasDisk(voter) && voter.service === own.service
+    if (list.members.some(replaces)) return noVoteInMemory(lacksTree)
+  }
   const breaksTies = host.store?.breaksTies && autopilot?.voters !== 1
   if (mayGetVote && voters.length === 1 && breaksTies) return 'this standby has not become the second voter yet'
   if (mayGetVote && voters.length === 2 && !breaksTies)

@@ -5,6 +5,7 @@ import type { Rule } from '../store-model/rules.ts'
 import { claimRules } from './claim-rules.ts'
 import { confirmationRules } from './confirmation-rules.ts'
 import { departureRules } from './departure-rules.ts'
+import { diskRules } from './disk-rules.ts'
 import { failoverRules } from './failover-rules.ts'
 import { leaderRules } from './leader-rules.ts'
 import { lockRules } from './lock-rules.ts'
@@ -32,6 +33,7 @@ export const ruleTests: RuleTests = {
   ...lockRules,
   ...failoverRules,
   ...confirmationRules,
+  ...diskRules,
 }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {

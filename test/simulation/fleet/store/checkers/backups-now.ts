@@ -9,7 +9,7 @@ import type { StoredFleet } from '../stored-fleet.ts'
 import { rowsIn } from '../virtual-store.ts'
 
 /** Reads the store as it is now, in no time. */
-export function backupsNow(fleet: StoredFleet): StoredBackups {
+export function backupsNow(fleet: Pick<StoredFleet, 'store' | 'leader'>): StoredBackups {
   const [objects, clock] = [new Map(fleet.store.objects), new VirtualClock()]
   const adapter = fleet.store.adapter(fleet.leader.machine)
   const rows = adapter.traits?.rows && {
