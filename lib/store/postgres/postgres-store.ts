@@ -53,6 +53,7 @@ export class PostgresStore implements Store {
   get traits(): StoreTraits {
     return {
       ...POSTGRES_TRAITS,
+      keepsDeleted: () => true,
       rows: {
         insert: (name, data, guard, signal) => this.#guarded(INSERT_ROW, [name, bytesOf(data)], guard, signal),
         read: (...given) => this.#readRows(...given),

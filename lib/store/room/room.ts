@@ -4,6 +4,7 @@
  * - It deletes a backup only after the index without it is written, except on a full local disk. A store that refuses
  *   the index too may gain no room by deletes, as under etcd's space alarm.
  * - The store must take the index before the refusal too. Otherwise the end of such an alarm would cost a backup.
+ * - Where a delete frees no room soon, it gives up one backup for each ten minutes of refusals (lasting-refusals.ts).
  * - Changes never take the room of the former backup. Only a new base can replace them, and that needs this room.
  *   Once a base has needed it, they get no further part until a base is committed. So deletes can make one fit.
  */
@@ -26,6 +27,7 @@ import type { PartReader } from '../part-reader.ts'
 import type { Garbage } from './garbage.ts'
 import { IntactBackups } from './intact-backups.ts'
 import { isLackOfRoom, isOfLocalDisk } from './lack-of-room.ts'
+import { LastingRefusals } from './lasting-refusals.ts'
 
 /**
  * What the refused write is for.
@@ -64,6 +66,7 @@ const DROPPED_MAX = 64
 export class Room {
   readonly #context: RoomContext
   readonly #intact: IntactBackups
+  readonly #refusals: LastingRefusals
   /** Uploads that are missing or deleted. The index may still list them. */
   #dropped: readonly Upload[] = []
   /** When the store has taken the last index that was written here. */
@@ -76,6 +79,7 @@ export class Room {
   constructor(context: RoomContext) {
     this.#context = context
     this.#intact = new IntactBackups(context.reader, context.clock)
+    this.#refusals = new LastingRefusals(context.clock)
   }
 
   get isShort(): boolean {
@@ -122,6 +126,7 @@ export class Room {
     await endUnfinished(signal).catch(unlessFull)
     const index = await readIndex(signal)
     if (purpose === 'base') this.#refusedBase = { refusal, replaces: index?.latest?.id }
+    const mayGiveUp = this.#refusals.note(index && this.withoutDropped(index)) || !store.traits.keepsDeleted?.()
     if (await garbage.sweep(index ? dueIn(index) : [], signal, 0)) return true
     if (purpose === 'copy') return false
     // If the store refuses all deletes, a backup would be given up for nothing.
@@ -130,7 +135,7 @@ export class Room {
     if (await this.#deleteSpare(1, signal)) return true
     const listed = index && this.withoutDropped(index)
     const takesFormer = purpose !== 'changes'
-    if (listed && leastNeeded(listed, undefined, takesFormer)) {
+    if (mayGiveUp && listed && leastNeeded(listed, undefined, takesFormer)) {
       if (!wasIndexTaken && (await this.#writeIndex([], signal))) return true
       if (!wasIndexTaken && !isOfLocalDisk(refusal)) return false
       const intact = await this.#intact.newest(listed, signal)

@@ -62,7 +62,11 @@ export class S3Store implements Store {
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }, clock = systemClock()) {
     this.#throttle = new Throttle(clock, systemRandom(), REPEATED)
     this.#clock = clock
-    this.traits = { server: this.#serverTraits(), wasUnavailable: () => this.#throttle.wasUnavailable }
+    this.traits = {
+      server: this.#serverTraits(),
+      wasUnavailable: () => this.#throttle.wasUnavailable,
+      keepsDeleted: () => this.#versions.mayPileUp,
+    }
     this.#versions = new ReplacedVersions(
       {
         hasVersioning: signal => this.#hasVersioning(signal),

@@ -79,6 +79,11 @@ export class ReplacedVersions {
     return this.#versioning === 'named' || this.#versioning === 'kept'
   }
 
+  /** The bucket names versions, and this process has not shown that it can delete them, or has just failed to. */
+  get mayPileUp(): boolean {
+    return this.#versioning === 'named' || this.#failure !== undefined
+  }
+
   /** This process lacks the right to delete versions. */
   get isForbidden(): boolean {
     return statusOf(this.#failure?.error) === 403

@@ -128,6 +128,22 @@ describe('the store at s3://, in a bucket with versioning', () => {
     await bucket.store.close()
   })
 
+  for (const [what, behaviour, keepsDeleted] of [
+    [
+      'keeps deleted data if it cannot delete versions',
+      { versioning: 'enabled', refuses: withoutVersionDeletes },
+      true,
+    ],
+    ['frees deleted data if it can', { versioning: 'enabled' }, false],
+    ['frees deleted data without versioning', {}, false],
+  ] as const)
+    it(`A49: says that it ${what}`, async () => {
+      using bucket = await open(behaviour)
+      await bucket.start()
+      expect(bucket.store.traits.keepsDeleted!()).to.equal(keepsDeleted)
+      await bucket.store.close()
+    })
+
   const withoutVersions: Record<string, Behaviour['refuses']> = {
     'takes the delete of a version for that of the object': undefined,
     'has no such delete': request => withoutVersionDeletes(request) && refusal(501, 'NotImplemented'),

@@ -12,6 +12,7 @@ import { lockRules } from './lock-rules.ts'
 import { oneStoreRules } from './one-store-rules.ts'
 import { optionRules } from './option-rules.ts'
 import { restartRules } from './restart-rules.ts'
+import { roomRules } from './room-rules.ts'
 import { RuleRun, type RuleTests } from './rule-test.ts'
 import { survivorRules } from './survivor-rules.ts'
 import { waitRules } from './wait-rules.ts'
@@ -34,6 +35,7 @@ export const ruleTests: RuleTests = {
   ...failoverRules,
   ...confirmationRules,
   ...diskRules,
+  ...roomRules,
 }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {

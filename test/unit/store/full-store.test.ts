@@ -130,6 +130,51 @@ describe('backups in a store that is full or busy', () => {
     expect(warnings).to.eql([])
   })
 
+  describe('that keeps deleted data', () => {
+    const ALL = 'latest 6, former 5, hourly 3, hourly 2, daily 1'
+    const keeping = () =>
+      open({
+        ...intercepted(shared.open(), (call, method, name) =>
+          isCreate(method, name) && isFull ? Promise.reject(FULL) : call(),
+        ),
+        traits: { keepsDeleted: () => true },
+      })
+    let isFull: boolean
+    /** A leader tries a base, and the other peers try another object. */
+    async function refuseFor(minutes: number, others: readonly StoredBackups[] = []): Promise<void> {
+      for (const end = clock.now() + minutes * 60_000; clock.now() < end; await clock.advance(20_000)) {
+        await refused(base(9), 'STORE_FAILED')
+        for (const other of others) await inTime(other.makeRoom(FULL, signal))
+      }
+    }
+
+    beforeEach(() => {
+      isFull = true
+      backups = keeping()
+    })
+
+    it('A49: gives up one backup for each ten minutes of refusals, however many peers meet them', async () => {
+      const others = [keeping(), keeping()]
+      await refuseFor(9.9, others)
+      expect([await kept(), warnings]).to.eql([ALL, []])
+      await refuseFor(10, others)
+      expect(await kept()).to.equal('latest 6, former 5, hourly 3, hourly 2')
+      await refuseFor(2, others)
+      expect(await kept()).to.equal('latest 6, former 5, hourly 3')
+    })
+
+    it('A49: does not add up refusals that a pause or a new base has ended', async () => {
+      await refuseFor(6)
+      await clock.advance(120_000)
+      await refuseFor(6)
+      isFull = false
+      await base(7)
+      isFull = true
+      await refuseFor(6)
+      expect(warnings).to.eql([])
+    })
+  })
+
   it('gives up no copy that it cannot delete', async () => {
     refuses = (method, name) => method === 'delete' || isCreate(method, name)
     await refused(base(7), 'STORE_FAILED')

@@ -159,7 +159,7 @@ export class VirtualStore {
       processes: this.#options.proof === 'none' ? undefined : processes,
       traits: {
         ...(this.#options.hasJournal && { inPlace: this.#inPlace(machine) }),
-        ...(this.#options.hasRows && { rows: this.#rows(machine), isUnmetered: true }),
+        ...(this.#options.hasRows && { rows: this.#rows(machine), isUnmetered: true, keepsDeleted: () => true }),
       },
     }
   }
