@@ -1,10 +1,11 @@
 /**
  * Sends many thousands of hostile connections to a peer that also serves well-behaved clients. What must hold:
- * - The service stays up, and well-behaved clients are answered as fast as before.
+ * - The service stays up, and well-behaved clients are answered about as fast as those of a second server that nobody
+ *   attacks. Both are measured at the same time, so the load of the machine affects both.
  * - Memory does not grow with the number of attacks.
  *
- * The server, the well-behaved clients and the attackers are three processes. The attackers get only the processor time
- * that the others leave; attackers.ts has the reason.
+ * Each server, its well-behaved clients and the attackers have a process of their own. The attackers get only the
+ * processor time that the others leave; attackers.ts has the reason.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { word } from '../../support/zookeeper/wire-client.ts'
@@ -30,10 +31,9 @@ export interface HostileOptions {
 export interface HostileResult {
   readonly byKind: ReadonlyMap<string, number>
   readonly memory: { readonly before: Memory; readonly warm: Memory; readonly after: Memory }
-  /** The reports of the well-behaved clients: before, during and after the attack. */
-  readonly quiet: Report
+  /** The reports of the well-behaved clients after the warm-up: of the attacked server, and of the other one. */
   readonly attacked: Report
-  readonly quietAgain: Report
+  readonly spared: Report
   /** Clients that are still attached after all attackers have left. Only the well-behaved ones should be. */
   readonly clientsLeft: number
   /** Connections that were refused, or closed to make room for others. */
@@ -44,7 +44,6 @@ export interface HostileResult {
 }
 
 const WARM_MS = 2000
-const QUIET_MS = 5000
 const SETTLE_MS = 3000
 /** With V8's default young generation, garbage alone moves the resident size by 30 MiB, which would hide a leak. */
 const SERVER_FLAGS = ['--expose-gc', '--max-semi-space-size=2']
@@ -59,35 +58,34 @@ export async function runHostile(options: HostileOptions): Promise<HostileResult
     return child
   }
   try {
-    const server = start<ServerOrders>('server', { pace })
-    const port = await server.order('port')
-    const good = start<ClientOrders>('good-clients', { port, serverPid: server.child.pid })
+    const serve = async () => {
+      const server = start<ServerOrders>('server', { pace })
+      const port = await server.order('port')
+      return { server, port, good: start<ClientOrders>('good-clients', { port, serverPid: server.child.pid }) }
+    }
+    const [{ server, port, good }, other] = await Promise.all([serve(), serve()])
+    const takeReports = () => Promise.all([good.order('takeReport'), other.good.order('takeReport')])
     const attackers = start<AttackerOrders>('attackers', { port, seed, niceness }, async count =>
       progress(count, (await server.order('measure', 'as it is')).memory),
     )
     await pause(WARM_MS)
-    await good.order('takeReport')
-    await pause(QUIET_MS)
-    const quiet = await good.order('takeReport')
     const before = await server.order('measure', 'settled')
 
     const began = performance.now()
     await attackers.order('continueTo', warmUp)
     await pause(SETTLE_MS)
     const warm = await server.order('measure', 'settled')
+    await takeReports()
     const byKind = await attackers.order('continueTo', connections)
     const seconds = (performance.now() - began - SETTLE_MS) / 1000
-    const attacked = await good.order('takeReport')
+    const [attacked, spared] = await takeReports()
     await pause(SETTLE_MS)
     const after = await server.order('measure', 'settled')
-    await good.order('takeReport')
-    await pause(QUIET_MS)
     return {
       byKind,
       memory: { before: before.memory, warm: warm.memory, after: after.memory },
-      quiet,
       attacked,
-      quietAgain: await good.order('takeReport'),
+      spared,
       clientsLeft: after.clients,
       rejected: Number(/zk_connection_rejected\t(\d+)/.exec(await word(port, 'mntr'))?.[1]),
       perSecond: Math.round(connections / seconds),

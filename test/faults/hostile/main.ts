@@ -1,11 +1,10 @@
 /**
- * npm run suite -- hostile [--connections 200000] [--seed S] [--nice 19] [--pace 1000] [--no-timing]
+ * npm run suite -- hostile [--connections 200000] [--seed S] [--nice 19] [--pace 1000]
  *
  * Prints the measurements. The last line counts the bounds that were kept.
- * Exits with code 1 if a well-behaved client was not served, or if memory was kept.
+ * Exits with code 1 if a well-behaved client was not served or waited too long, or if memory was kept.
  * - `--nice` gives the attackers a lower priority. On a busy machine they then hardly run, and `--nice 0` helps.
  * - `--pace 0` removes the server's limit on connections a second, so that it handles every attack.
- * - With `--no-timing`, for a busy machine, the times are printed and not checked.
  */
 import { parseArgs } from 'node:util'
 import type { Report } from './good-clients.ts'
@@ -18,7 +17,6 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     nice: { type: 'string', default: '19' },
     pace: { type: 'string', default: '1000' },
-    'no-timing': { type: 'boolean', default: false },
   },
 })
 const connections = Number(values.connections)
@@ -26,11 +24,10 @@ const connections = Number(values.connections)
 const WARM_UP_WHOLE = 20_000
 const warmUp = Math.min(WARM_UP_WHOLE, Math.ceil(connections / 3))
 const MIB = 1024 ** 2
-/** Smaller differences come from the clock of the event loop. */
-const P99_FLOOR_MS = 5
 /** Smaller differences come from other requests that are handled first in the same turn of the event loop. */
 const SERVED_P99_FLOOR_MS = 2
-const BUSY_MS = 3
+/** A request may wait for the hostile connections of one turn. An attack that blocks the event loop takes far longer. */
+const P99_RATIO_MAX = 5
 const growthMax = warmUp >= WARM_UP_WHOLE ? 16e6 : 48e6
 
 const result = await runHostile({
@@ -41,7 +38,7 @@ const result = await runHostile({
   pace: Number(values.pace),
   progress: (count, memory) => console.log(`${String(count).padStart(7)} connections: ${formatMemory(memory)}`),
 })
-const { byKind, memory, quiet, attacked, quietAgain, clientsLeft, rejected, perSecond, cpuMsPerConnection } = result
+const { byKind, memory, attacked, spared, clientsLeft, rejected, perSecond, cpuMsPerConnection } = result
 for (const [kind, count] of byKind) console.log(`${String(count).padStart(7)} ${kind}`)
 console.log(
   `${connections} connections, ${perSecond} a second, ${rejected} of them not let in, ${cpuMsPerConnection.toFixed(2)} ms of the server's CPU each`,
@@ -51,7 +48,7 @@ console.log(`before: ${formatMemory(memory.before)}`)
 console.log(`after ${warmUp}: ${formatMemory(memory.warm)}`)
 console.log(`at the end: ${formatMemory(memory.after)} (RSS ${mib(grown)} more)`)
 const phases = (of: (report: Report) => number): string =>
-  `p99 ${of(quiet).toFixed(1)} ms before, ${of(attacked).toFixed(1)} ms during, ${of(quietAgain).toFixed(1)} ms afterwards`
+  `p99 ${of(attacked).toFixed(1)} ms, and ${of(spared).toFixed(1)} ms at the server that nobody attacks`
 console.log(`well-behaved clients: ${phases(({ p99Ms }) => p99Ms)}; ${attacked.answered} answers`)
 console.log(`without run-queue delay: ${phases(({ servedP99Ms }) => servedP99Ms)}`)
 console.log(
@@ -63,21 +60,12 @@ const bounds: (readonly [string, boolean])[] = [
   // The new client may be connected at that moment.
   ['no attacker is still attached', clientsLeft <= 5],
   [`RSS at most ${growthMax / 1e6} MB above that after the first`, grown <= growthMax],
+  // On a shared machine, most of a long answer is the wait for a processor, which the server does not cause.
+  [
+    `p99 without run-queue delay at most ${P99_RATIO_MAX} times that of the other server`,
+    attacked.servedP99Ms <= P99_RATIO_MAX * Math.max(spared.servedP99Ms, SERVED_P99_FLOOR_MS),
+  ],
 ]
-// Times are checked only in a whole run, started by hand, because the build machine is shared. If a quiet server
-// already answers slowly, the machine is busy. Then only the time without waiting for a processor is meaningful.
-const within = (before: number, during: number, floor: number): boolean => during <= 2 * Math.max(before, floor)
-const busy = Math.max(quiet.p99Ms, quietAgain.p99Ms) > BUSY_MS
-const isTimed = warmUp >= WARM_UP_WHOLE && !values['no-timing']
-if (!isTimed) console.log('not checked: p99, since this is a short run or has --no-timing')
-else
-  bounds.push([
-    'p99 without the waiting at most twice that of before',
-    within(quiet.servedP99Ms, attacked.servedP99Ms, SERVED_P99_FLOOR_MS),
-  ])
-if (isTimed && busy) console.log('not checked: p99 with the waiting, since the machine is busy')
-if (isTimed && !busy)
-  bounds.push(['p99 at most twice that of before', within(quiet.p99Ms, attacked.p99Ms, P99_FLOOR_MS)])
 for (const [bound, kept] of bounds) console.log(`${kept ? 'kept' : 'NOT kept'}: ${bound}`)
 const kept = bounds.filter(([, each]) => each).length
 console.log(`${kept} passed, ${bounds.length - kept} failed`)
