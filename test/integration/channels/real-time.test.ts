@@ -3,6 +3,7 @@
  * all side by side, and the others report the results. A check runs alone if `--grep` selects it, or if it needs
  * all members. `CHANNELS=wire,Apache` leaves the other channels out.
  */
+import { WORKERS } from '../../support/lanes/lanes.ts'
 import { apacheAbsence } from '../../support/zookeeper/apache-ensemble.ts'
 import type { ChannelName } from './bench.ts'
 import { embeddedSite } from './benches/embedded-site.ts'
@@ -20,8 +21,8 @@ const openers = new Map<ChannelName, () => Promise<Site>>([
 ])
 const { CHANNELS } = process.env
 
-/** Checks of one channel at a time. Those without faults keep the processor busy, the others wait. */
-const AT_ONCE = { withoutFaults: 2, withFaults: 12 }
+/** Checks of one channel at a time. Those without faults keep the processor busy, the others mostly wait. */
+const AT_ONCE = { withoutFaults: Math.ceil(WORKERS / 2), withFaults: 3 * WORKERS }
 
 /** Runs each check once over one channel. Opens the site when the first check needs it. */
 class Results {
