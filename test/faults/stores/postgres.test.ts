@@ -111,6 +111,26 @@ describe('the statements of a store in PostgreSQL', function () {
     expect((await eventually(() => get(store)))!.version).to.equal(version)
   })
 
+  it('close the idle connections when one fails, since those may lead to a former primary', async () => {
+    const store = await open(`${server.url()}&application_name=failing`)
+    await put(store)
+    await using session = await server.session()
+    const processes = async () => {
+      const rows = await session.sql("select pid from pg_stat_activity where application_name = 'failing'")
+      return rows.map(({ pid }) => pid)
+    }
+    await Promise.all([get(store), get(store)])
+    const before = await processes()
+    expect(before).to.have.length(2)
+    await session.sql('alter table vivarium.objects rename column data to renamed')
+    const error = await failure(get(store))
+    await session.sql('alter table vivarium.objects rename column renamed to data')
+    expect(error).not.to.equal('no error')
+    await get(store)
+    // Not only a wait for their end, because an idle connection also expires.
+    expect((await processes()).filter(pid => !before.includes(pid))).to.have.length(1)
+  })
+
   it('leave no process of instances that start and end while the table is locked', async () => {
     await put(await open())
     await using session = await server.session()

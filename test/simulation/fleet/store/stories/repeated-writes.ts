@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import type { Client } from '../../../../../lib/client/client.ts'
 import { durable } from '../../../../../lib/client/durable.ts'
-import { json, sharedMap } from '../../../../../lib/index.ts'
-import { Barrier, Latch } from '../../../../../lib/recipes/index.ts'
+import { json, settings, sharedMap } from '../../../../../lib/index.ts'
+import { Barrier, Latch, Queue, Schedule } from '../../../../../lib/recipes/index.ts'
 import type { Story } from '../store-run.ts'
 import type { StoredFleet } from '../stored-fleet.ts'
 import { storeFaults } from '../virtual-store.ts'
@@ -19,6 +19,8 @@ interface Write {
   /** Makes what the write changes, and resolves with the write. */
   prepare(zk: JsonClient, path: string): Promise<() => Promise<unknown>>
   hasEffect(zk: JsonClient, path: string): Promise<boolean>
+  /** The error of a call whose own limit ends it, which does not name the store. */
+  readonly timedOut?: RegExp
 }
 
 const isGone: Write['hasEffect'] = async (zk, path) => !(await zk.exists(path))
@@ -28,6 +30,14 @@ const isOne: Write['hasEffect'] = async (zk, path) => (await zk.get(path).catch(
 async function createInContainers(zk: JsonClient, path: string): Promise<void> {
   for (const each of [path, `${path}/a`]) await zk.create(each, undefined, { container: true })
   await zk.create(`${path}/a/b`, 0)
+}
+
+/** A schedule whose first run never ends, so a request for another run stays. */
+async function busySchedule(zk: JsonClient, path: string): Promise<Schedule> {
+  const schedule = await Schedule.open(zk, path, '* * * * * *')
+  // Only the crash ends that call.
+  await new Promise(begun => schedule.run(run => new Promise(() => begun(run))).catch(() => {}))
+  return schedule
 }
 
 const writes: Readonly<Record<string, Write>> = {
@@ -91,6 +101,37 @@ const writes: Readonly<Record<string, Write>> = {
     prepare: async (zk, path) => () => new Latch(zk, path, { count: 1 }).countDown({ part: 'a', ...LIMIT }),
     hasEffect: async (zk, path) => !(await isGone(zk, `${path}/open`)),
   },
+  'change-of-settings': {
+    async prepare(zk, path) {
+      const config = await settings(zk, path, { defaults: { batch: 0 } })
+      return () => config.change({ batch: 1 }, LIMIT)
+    },
+    hasEffect: async (zk, path) => (await zk.get(path).catch(() => undefined))?.value.batch === 1,
+    timedOut: /not done after 500 ms/,
+  },
+  trigger: {
+    prepare: (zk, path) => busySchedule(zk, path).then(schedule => () => schedule.trigger(LIMIT)),
+    hasEffect: async (zk, path) => !(await isGone(zk, `${path}/trigger`)),
+  },
+  // The store has an earlier request. The run must still find what the caller has seen before its own trigger.
+  'trigger-beside-a-request': {
+    async prepare(zk, path) {
+      const schedule = await busySchedule(zk, `${path}/schedule`)
+      await schedule.trigger()
+      const first = [() => zk.set(path, 1, LIMIT)]
+      return () => first.shift()?.() ?? schedule.trigger(LIMIT)
+    },
+    hasEffect: isOne,
+  },
+  'removal-of-an-item': {
+    async prepare(zk, path) {
+      const queue = new Queue(zk, path)
+      await queue.put(0)
+      const [item] = await queue.items()
+      return () => queue.remove(item!, LIMIT)
+    },
+    hasEffect: async (zk, path) => (await new Queue(zk, path).items()).length === 0,
+  },
 }
 
 /** Lets each write time out while the store is down. The result repeats them, and names those that succeed. */
@@ -104,7 +145,8 @@ async function failOnce(fleet: StoredFleet, place: Place): Promise<() => Promise
   fleet.failStore(storeFaults.refusing)
   const answered = async (): Promise<string[]> => {
     const ends = await Promise.allSettled([...calls.values()].map(call => call()))
-    for (const end of ends) if (end.status === 'rejected') assert.match(end.reason.message, /wait for the store/)
+    for (const [at, { timedOut = /wait for the store/ }] of Object.values(writes).entries())
+      if (ends[at]!.status === 'rejected') assert.match(ends[at]!.reason.message, timedOut)
     return [...calls.keys()].filter((_, at) => ends[at]!.status === 'fulfilled')
   }
   assert.deepEqual(await answered(), [])
