@@ -74,6 +74,21 @@ describe('vivarium queue', function () {
     expect(await queue.counts()).to.deep.equal({ waiting: 2, delayed: 1, running: 0, dead: 1 })
   })
 
+  it('finds an item by its key, labels the value of a later put, and says that this stays', async () => {
+    await queue.put('stuck', { key: 'album 7', priority: 0 })
+    await queue.take()
+    await queue.put('newer', { key: 'album 7' })
+    const { stdout, stderr } = await run('items', path, '--key', 'album 7')
+    expect(stdout).to.match(/^ID .*\n\S+ +\d+ +running .* next: newer *\n$/)
+    expect(stderr).to.include('the value of a later put')
+    const [{ id, revision, hasLaterPut }] = await json('items', path, '--key', 'album 7')
+    expect(hasLaterPut).to.equal(true)
+    const removed = await run('remove', path, id, revision, '--running', '--yes')
+    expect(removed.stdout).to.match(/^ended the run of .* The later put of its key stays\n$/)
+    const none = await run('items', path, '--key', 'album 7', '--status', 'running')
+    expect([none.stdout, none.stderr.includes('The item of this key is waiting')]).to.deep.equal(['', true])
+  })
+
   it('puts dead letters back, and purges without a terminal only with --yes', async () => {
     const refused = await run('purge', path)
     expect([refused.code, refused.stderr.includes('3 items'), refused.stderr.includes('--yes')]).to.deep.equal([

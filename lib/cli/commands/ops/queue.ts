@@ -11,6 +11,7 @@ const LIST_AGAIN = 'vivarium queue items lists the items'
 const NOT_CONFIRMED = { 1: 'not confirmed, so nothing was deleted' }
 const askingFlags = { yes: { short: 'y', help: 'does not ask; needed without a terminal' }, ...serverFlags } as const
 const itemsFlags = {
+  key: { value: 'KEY', help: 'only the item of this key' },
   status: { value: 'STATE', kind: ['waiting', 'delayed', 'running'], help: 'only waiting, delayed or running items' },
   limit: { value: 'N', range: [1, 1000], help: 'lists at most this many items (100)' },
   after: { value: 'ID', help: 'continues after this item' },
@@ -44,10 +45,15 @@ export const queueCommands: readonly Command[] = [
   command({
     name: 'queue',
     summary: 'lists the waiting, delayed and running items of a queue',
-    details: 'The output has their values and last errors, which may be secrets.',
+    details:
+      'The output has their values and last errors, which may be secrets.\n' +
+      'If the key of a running item was put again, the value is that of the next run, and is labelled "next:".',
     operands: [subcommand('items'), PATH],
     flags: itemsFlags,
-    examples: ['vivarium queue items /queues/mails --status running', 'vivarium queue items /queues/mails --json'],
+    examples: [
+      'vivarium queue items /queues/mails --status running',
+      'vivarium queue items /queues/covers --key album-7 --json',
+    ],
     exitCodes: NO_QUEUE,
     hints,
     run: async call => (await itemOperations()).listItems(call, call.flags as ItemsOptions),

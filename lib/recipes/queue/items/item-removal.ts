@@ -78,6 +78,13 @@ export async function notRemovedError(
     : new ZooKeeperError('BAD_VERSION', `the item ${id} has the value of another put, so it stays`, { path })
 }
 
+/** For a tool: whether `remove` would end only the item's run, because a later put waits behind it. */
+export async function endsOnlyRun(zk: AnyClient, path: string, listed: ItemToRemove, signal: AbortSignal) {
+  const { id, revision } = checked(listed)
+  const item = (await readStates({ zk, layout: new QueueLayout(path) }, [id], signal))[0]!
+  return revision !== undefined && isRunOf(revision, item)
+}
+
 function checked(listed: ItemToRemove): { readonly id: string; readonly revision: bigint | undefined } {
   const { id, revision }: Partial<Record<keyof ItemToRemove, unknown>> = Object(listed)
   const advice = 'Pass an item that items() has listed'

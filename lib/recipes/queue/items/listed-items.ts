@@ -1,6 +1,6 @@
 /**
  * `Queue.items`: one page of the items that wait, are delayed or run.
- * - The names in the queue's folders choose the items. Only those of the page are read, and their state is checked.
+ * - A key, or the names in the folders, choose the items. Only those of the page are read, and their state is checked.
  * - The order follows from the ids alone, so a page can continue after an item that is gone.
  * - Each long listing, and each megabyte of values, has its own turn of the event loop.
  */
@@ -10,13 +10,14 @@ import { badArguments } from '../../../client/values/client-options.ts'
 import { hasCode, ZooKeeperError } from '../../../model/errors.ts'
 import { endOfDelay } from '../../../model/tree/background-work.ts'
 import { isWhole } from '../../../platform/option-checks.ts'
-import { answered, type WaitOptions } from '../../lease/scope.ts'
+import { answered, Retry, type WaitOptions } from '../../lease/scope.ts'
 import { type AnyClient, childrenOf } from '../../lease/znodes.ts'
 import {
   batchBytesMax,
   inBatches,
   inTurns,
   LONG_LISTING,
+  sortedEntries,
   stepBytes,
   yieldAfterListing,
   yieldThread,
@@ -26,7 +27,7 @@ import { type ItemState, readStates, revisionOf } from '../item-states.ts'
 import { readEntries } from '../queue-claim.ts'
 import type { QueueContext } from '../queue-context.ts'
 import { sync, wallTime } from '../queue-controls.ts'
-import { hasLaterPut, nextRunOf } from '../queue-keys.ts'
+import { hashOfKey, hasLaterPut, nextRunOf, readKeys } from '../queue-keys.ts'
 import { compareEntries, delayOf, deliveriesOf, priorityOf } from '../queue-layout.ts'
 
 /** An item of a `Queue`, as `items()` has found it. */
@@ -36,11 +37,13 @@ export interface ListedItem<T> {
   readonly revision: string
   /** An item whose delay is over counts as waiting. */
   readonly status: 'waiting' | 'delayed' | 'running'
-  /**
-   * Undefined also if the codec or the schema refuses it. After a put on the key of a running item, it is the value
-   * of that put, and `deliveries` is 0. `remove` then ends only the run.
-   */
+  /** Undefined also if the codec or the schema refuses it. With `hasLaterPut`, it is the value of the next run. */
   readonly value: T | undefined
+  /**
+   * The item is running, and its key was put again since that run began. That put has replaced the stored value. So
+   * `value` is the one that runs next, and `deliveries` is 0. `remove` ends only the run, and that value stays.
+   */
+  readonly hasLaterPut: boolean
   readonly priority: number
   /** How often the item was delivered, a running delivery included. */
   readonly deliveries: number
@@ -58,6 +61,8 @@ export interface ListedItem<T> {
 
 /** Options of `Queue.items`. */
 export interface ItemsOptions extends WaitOptions {
+  /** Lists only the item of this key, as given to `put`. It reads no other item, however long the queue is. */
+  readonly key?: string | undefined
   /** Lists only the items in this state. @default all three */
   readonly status?: ListedItem<unknown>['status'] | undefined
   /** The most items, from 1 to 1000. A shorter list is the last one. @default 100 */
@@ -68,7 +73,9 @@ export interface ItemsOptions extends WaitOptions {
 
 type Status = ListedItem<unknown>['status']
 
-export const ITEMS_OPTIONS = ['status', 'limit', 'after']
+export type ListContext = Pick<QueueContext, 'zk' | 'layout' | 'time' | 'decodeItem'>
+
+export const ITEMS_OPTIONS = ['key', 'status', 'limit', 'after']
 const LISTED_STATUSES: readonly Status[] = ['waiting', 'delayed', 'running']
 const ITEMS_MAX = 1000
 const ITEMS_PER_TURN = 100
@@ -85,49 +92,90 @@ const FOLDERS: Readonly<Record<Status | 'all', readonly [Folder, Folder?]>> = {
 }
 
 /** What the names in the folders say. */
-interface Candidates {
+export interface Listing {
   readonly ids: readonly string[]
-  /** Whether an item of `ids` seems to have the status. */
-  readonly fits: (id: string) => boolean
   /** By item. */
   readonly delays: Map<string, string>
   readonly now: number
 }
 
+interface Candidates extends Listing {
+  /** Whether an item of `ids` seems to have the status. */
+  readonly fits: (id: string) => boolean
+}
+
 export async function readItemPage<T>(
-  context: QueueContext,
+  context: ListContext,
   options: ItemsOptions,
   signal: AbortSignal,
 ): Promise<ListedItem<T>[]> {
   const { zk } = context
-  const { status, limit = 100, after } = options
+  const { key, status, limit = 100, after } = options
   if (status !== undefined && !LISTED_STATUSES.includes(status))
     throw badArguments(`items: status must be one of ${LISTED_STATUSES.join(', ')}. dead() lists the dead letters`)
   if (!isWhole(limit, 1, ITEMS_MAX))
     throw badArguments(`items: limit must be a whole number from 1 to ${ITEMS_MAX}. Continue with after`)
   if (after !== undefined && typeof after !== 'string') throw badArguments('items: after must be the id of an item')
+  if (key !== undefined) return readByKey(context, hashOfKey('items', key), { status, limit, after }, signal)
   const candidates = await findCandidates(context, status, signal)
-  const { delays, now } = candidates
-  const hasStatus = (state: ItemState): boolean => {
-    const found = statusAt(state, now)
-    return found !== undefined && found === (status ?? found)
-  }
   const page: ListedItem<T>[] = []
   // Workers may take the first items faster than they are read, so each further choice is larger.
   for (let last = after, most = limit; ; most = Math.min(2 * most, ITEMS_MAX)) {
     const ids = await firstIds(zk, candidates, last, most)
-    for (let at = 0; at < ids.length && page.length < limit; at += ITEMS_PER_TURN) {
-      if (at > 0) await yieldThread(zk)
-      const states = await readStates(context, ids.slice(at, at + ITEMS_PER_TURN), signal, delays)
-      page.push(...(await withValues<T>(context, states.filter(hasStatus).slice(0, limit - page.length), now, signal)))
-    }
+    page.push(...(await readItems<T>(context, { ...candidates, ids }, status, signal, limit - page.length)))
     if (page.length === limit || ids.length < most) return page
     last = ids.at(-1)
   }
 }
 
+/** For a tool that shows positions: all items that seem to have this status, in the order of `items`. */
+export async function listIds(context: ListContext, status: Status, signal: AbortSignal): Promise<Listing> {
+  const { ids, fits, delays, now } = await findCandidates(context, status, signal)
+  const fitting: string[] = []
+  await inTurns(context.zk, ids, part => fitting.push(...part.filter(fits)))
+  return { ids: await sortedEntries(context.zk, fitting), delays, now }
+}
+
+/** Leaves out the items that no longer have the status. */
+export async function readItems<T>(
+  context: ListContext,
+  { ids, delays, now }: Listing,
+  status: Status | undefined,
+  signal: AbortSignal,
+  limit = ids.length,
+): Promise<ListedItem<T>[]> {
+  const items: ListedItem<T>[] = []
+  for (let at = 0; at < ids.length && items.length < limit; at += ITEMS_PER_TURN) {
+    if (at > 0) await yieldThread(context.zk)
+    const states = await readStates(context, ids.slice(at, at + ITEMS_PER_TURN), signal, delays)
+    const fitting = states.filter(state => hasStatus(state, status, now)).slice(0, limit - items.length)
+    items.push(...(await withValues<T>(context, fitting, now, signal)))
+  }
+  return items
+}
+
+/** It reads again if the key's item changes between the reads, as when its next run gets a new id. */
+async function readByKey<T>(
+  context: ListContext,
+  hash: string,
+  { status, limit, after }: ItemsOptions,
+  signal: AbortSignal,
+): Promise<ListedItem<T>[]> {
+  await sync(context, signal)
+  for (const retry = new Retry(internalsOf(context.zk), signal); ; await retry.after(undefined)) {
+    const { item, others } = (await readKeys(context, [hash], signal)).get(hash)!
+    const now = await wallTime(context, signal)
+    const states = [...(item ? [item] : []), ...(await readStates(context, others, signal))]
+      .filter(state => hasStatus(state, status, now) && (!after || compareEntries(state.id, after) > 0))
+      .sort((a, b) => compareEntries(a.id, b.id))
+      .slice(0, limit)
+    const items = await withValues<T>(context, states, now, signal)
+    if (items.length === states.length) return items
+  }
+}
+
 async function findCandidates(
-  context: QueueContext,
+  context: ListContext,
   status: Status | undefined,
   signal: AbortSignal,
 ): Promise<Candidates> {
@@ -156,7 +204,7 @@ async function findCandidates(
 
 /** Short listings share a round trip. */
 async function listFolders(
-  context: QueueContext,
+  context: ListContext,
   folders: readonly Folder[],
   signal: AbortSignal,
 ): Promise<Map<Folder, string[]>> {
@@ -188,15 +236,20 @@ async function firstIds(zk: AnyClient, { ids, fits }: Candidates, after: string 
   return first
 }
 
+function hasStatus(state: ItemState, status: Status | undefined, now: number): boolean {
+  const found = statusAt(state, now)
+  return found !== undefined && found === (status ?? found)
+}
+
 /** Undefined for an item that is gone or dead. */
-function statusAt({ status, delay }: ItemState, now: number): Status | undefined {
+export function statusAt({ status, delay }: ItemState, now: number): Status | undefined {
   if (status === 'dead') return undefined
   return status === 'delayed' && delay !== undefined && endOfDelay(delay) <= now ? 'waiting' : status
 }
 
 /** Leaves out the items that have gone since their states were read. */
 async function withValues<T>(
-  context: QueueContext,
+  context: ListContext,
   states: readonly ItemState[],
   now: number,
   signal: AbortSignal,
@@ -213,7 +266,10 @@ async function withValues<T>(
     for (const [index, entry] of entries.entries()) {
       if (hasCode(entry, 'NO_NODE')) continue
       if (entry instanceof ZooKeeperError) throw entry
-      items.push(listed(context, batch[index]!, entry, now))
+      const state = batch[index]!
+      // That run has ended, and a put has given its id to another value.
+      if (state.status === 'running' && entry.stat.czxid !== state.entry!.czxid) continue
+      items.push(listed(context, state, entry, now))
     }
   }
   return items
@@ -221,7 +277,7 @@ async function withValues<T>(
 
 /** The revision and the value come from one read. */
 function listed<T>(
-  context: QueueContext,
+  context: ListContext,
   state: ItemState,
   { value, stat, pointer }: ReadValue<Uint8Array> & Pick<ItemState, 'pointer'>,
   now: number,
@@ -236,6 +292,7 @@ function listed<T>(
     revision: String(isRun ? stat.czxid : revisionOf(stat, pointer)),
     status: statusAt(state, now)!,
     value: decoded<T>(context, id, value),
+    hasLaterPut: isRun,
     priority: priorityOf(id),
     deliveries: isReplaced ? Number(status === 'running' && !isRun) : deliveriesOf(stat),
     lastError: lastErrorIn(record?.value),
@@ -246,7 +303,7 @@ function listed<T>(
   }
 }
 
-function decoded<T>({ decodeItem, layout }: QueueContext, id: string, data: Uint8Array | undefined): T | undefined {
+function decoded<T>({ decodeItem, layout }: ListContext, id: string, data: Uint8Array | undefined): T | undefined {
   try {
     return decodeItem(data, layout.entry(id)) as T
   } catch {

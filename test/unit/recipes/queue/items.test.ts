@@ -1,10 +1,12 @@
 /** K24: the list of a queue's items, and the removal of one. */
 import { expect } from 'chai'
 import * as z from 'zod'
-import { type Client, json, op } from '../../../../lib/index.ts'
+import { Client } from '../../../../lib/client/client.ts'
+import { json, op } from '../../../../lib/index.ts'
 import { type ItemsOptions, Queue } from '../../../../lib/recipes/index.ts'
 import { notRemovedError } from '../../../../lib/recipes/queue/items/item-removal.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 import { resultOf, upTo } from '../../../support/peers/observations.ts'
 import { refused } from '../../../support/refusal.ts'
 
@@ -52,6 +54,62 @@ describe('the items of a queue', () => {
       const running = await only({ status: 'running' })
       expect(running).to.include({ id: held.id, status: 'running', taker: 'web-1', priority: 100, dueAt: undefined })
       expect(+running.takenAt! - +running.putAt).to.be.within(100, 1000)
+    })
+
+    it('K34: by their key, in each state, and without a listing of the queue', async () => {
+      const other = new Queue(await open(2), '/q')
+      expect(await values({ key: 'a' })).to.deep.equal([])
+      await other.putAll(upTo(20), { priority: 200 })
+      await other.put('of b', { key: 'b', priority: 200 })
+      await other.put('first', { key: 'a', delay: 500 })
+      const listings: string[] = []
+      const undo = replaceMethod(Client.prototype, 'getChildren', getChildren => {
+        return function (this: Client, ...given: Parameters<Client['getChildren']>) {
+          listings.push(given[0])
+          return getChildren.apply(this, given)
+        } as typeof getChildren
+      })
+      const delayed = await only({ key: 'a' }).finally(undo)
+      expect([delayed, listings]).to.deep.equal([await only({ status: 'delayed' }), []])
+      await ensemble.advance(1000)
+      expect(await only({ key: 'a', status: 'waiting' })).to.include({ value: 'first', hasLaterPut: false })
+      for (const options of [{ status: 'running' }, { after: delayed.id }] as const)
+        expect(await values({ key: 'a', ...options })).to.deep.equal([])
+      const item = await other.take()
+      expect(await only({ key: 'a' })).to.include({ status: 'running', value: 'first', hasLaterPut: false })
+      await item.fail('no')
+      expect([await values({ key: 'a' }), await values({ key: '' })]).to.deep.equal([[], []])
+      await refused(queue.items({ key: 7 as never }), 'BAD_ARGUMENTS')
+    })
+
+    it('K34: by their key, also while its next run replaces the item', async () => {
+      const other = new Queue(await open(2), '/q')
+      const inMs = (wait: number) => new Promise<void>(resolve => ensemble.clock.schedule(wait, resolve))
+      await other.put('first', { key: 'a' })
+      const item = await other.take()
+      await other.put('next', { key: 'a' })
+      const undo = replaceMethod(Client.prototype, 'multiRead', multiRead => {
+        return async function (this: Client, ...given: Parameters<Client['multiRead']>) {
+          if (given[0].some(({ path }) => path === `/q/entries/${item.id}`)) {
+            undo()
+            await item.done().then(() => inMs(100))
+          }
+          return multiRead.apply(this, given)
+        } as typeof multiRead
+      })
+      expect(await only({ key: 'a' })).to.include({ status: 'waiting', value: 'next' })
+    })
+
+    it('K34: with the value of a later put only under that label', async () => {
+      await queue.put('stuck', { key: 'a' })
+      await queue.take()
+      await queue.put('next', { key: 'a' })
+      for (const options of [{}, { key: 'a' }])
+        expect(await only(options)).to.include({ status: 'running', value: 'next', hasLaterPut: true })
+      await queue.remove(await only({ key: 'a' }), { running: true })
+      expect(await only({ key: 'a' })).to.include({ status: 'waiting', value: 'next', hasLaterPut: false })
+      await queue.take()
+      expect(await only({ key: 'a' })).to.include({ status: 'running', value: 'next', hasLaterPut: false })
     })
 
     it('in pages, which continue after an item that is gone', async () => {
