@@ -119,6 +119,10 @@ export const ownCodes = [
   'NO_MEMBER',
   // not-applied: The job of a triggered schedule is switched off.
   'SCHEDULE_OFF',
+  // The run that `trigger` has waited for has failed or was interrupted. The outcome is `unknown`.
+  'JOB_FAILED',
+  // `trigger` has waited for a run, but later runs have overwritten how it ended. The outcome is `unknown`.
+  'OUTCOME_LOST',
   // either: The handler of a request on a bus has thrown. The message has its reason.
   'HANDLER_FAILED',
   // not-applied: An instance has not answered the check of a change of settings. The message names it.

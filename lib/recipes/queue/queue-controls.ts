@@ -143,11 +143,11 @@ function onlyDeletes(steps: Steps): Steps | undefined {
 }
 
 /** Another instance may have put the item a moment ago. */
-export async function sync({ zk, layout }: QueueContext, signal: AbortSignal): Promise<void> {
+export async function sync({ zk, layout }: Pick<QueueContext, 'zk' | 'layout'>, signal: AbortSignal): Promise<void> {
   await answered(internalsOf(zk), signal, () => zk.sync(layout.root, { signal }))
 }
 
 /** The leader's time costs a write, and the local one is good enough to tell `delayed` from `waiting`. */
-export async function wallTime({ zk, time }: QueueContext, signal: AbortSignal): Promise<number> {
+export async function wallTime({ zk, time }: Pick<QueueContext, 'zk' | 'time'>, signal: AbortSignal): Promise<number> {
   return (internalsOf(zk).clock as Partial<Clock>).wall?.() ?? (await time.now(signal)).earliest
 }

@@ -28,8 +28,8 @@ import { cronTimes } from './cron-times.ts'
 import { expressionOf, ScheduleExpression } from './schedule-expression.ts'
 import type { ScheduledJob } from './schedule-job.ts'
 import { ScheduleLeader } from './schedule-leader.ts'
-import { readState, type ScheduleState, shownState } from './schedule-state.ts'
-import { READS_REQUESTS, requestRun } from './schedule-trigger.ts'
+import { type EndedRun, readState, type ScheduleState, shownState } from './schedule-state.ts'
+import { READS_REQUESTS, requestRun, type TriggerOptions } from './schedule-trigger.ts'
 
 /** Options of `Schedule.open`. */
 export interface ScheduleOptions extends RecipeOptions {
@@ -212,21 +212,34 @@ export class Schedule {
   }
 
   /**
-   * Asks for one run now, in whichever process leads. Resolves when the request is stored, and does not wait for the
-   * run, whose outcome `state$` shows. This process need not run the job.
+   * Asks for one run now, and waits for its end, also through a change of the process that leads. Resolves with that
+   * run if its job has returned. The call without `wait` says when the run begins, and has further errors.
+   *
+   * Rejects with JOB_FAILED if the job has thrown, or was interrupted and is not repeated. Rejects with SCHEDULE_OFF if
+   * the job is switched off before the run, and with OUTCOME_LOST if later runs have overwritten the outcome before
+   * this process could read it. The schedule's own job gets BAD_ARGUMENTS, because it would wait for itself.
+   * `timeout` has no default. It and `signal` end only the wait, and the run is still made.
+   *
+   * @example const { began, ended } = await nightly.trigger({ wait: true, timeout: 600_000 })
+   */
+  trigger(options: TriggerOptions & { readonly wait: true }): Promise<EndedRun>
+  /**
+   * Asks for one run now, in whichever process leads. Resolves when the request is stored. It waits for the run only
+   * with `wait: true`. This process need not run the job.
    * - The run overlaps no other. All requests during a run share one further run.
    * - Its `due` is when it begins, and never a whole second, so it equals that of no regular run.
-   * - A regular run that is due meanwhile follows it, whatever `startWithin` and `waitForCompletion` say.
-   *   Several collapse into the latest, as after any long run.
+   * - If a regular run becomes due during it, that one starts afterwards, whatever `startWithin` and
+   *   `waitForCompletion` say. If several become due, only the last one starts.
    * - A request outlasts a change of the leader. It is dropped only if the job is switched off before its run.
    *
-   * Rejects with SCHEDULE_OFF while the job is switched off, and with NO_MEMBER if no process runs it. Rejects with
-   * UNIMPLEMENTED while a process with vivarium 0.13 leads, and with NO_AUTH without the right to create below `path`.
-   * After OPERATION_TIMEOUT or ABORTED, `error.outcome` says whether the run may still be made.
+   * Rejects with SCHEDULE_OFF while the job is switched off, with NO_MEMBER if no process runs it, and with NO_AUTH
+   * without the right to create below `path`. After OPERATION_TIMEOUT or ABORTED, `error.outcome` says whether the run
+   * may still be made.
    *
    * @example await nightly.trigger({ timeout: 5_000 })
    */
-  trigger(options: WaitOptions = {}): Promise<void> {
+  trigger(options?: TriggerOptions): Promise<void>
+  trigger(options: TriggerOptions = {}): Promise<unknown> {
     const isOnHere = (): boolean | undefined => {
       const job = jobs.get(this.#zk, this.path)
       return job === undefined || job.signal?.aborted ? undefined : !job.expression?.isOff

@@ -78,4 +78,22 @@ describe('a recipe of the former release', function () {
     await stopOld()
     expect([runs, dues.size]).to.deep.equal([['own 1', 'old 2', 'old 1'], 2])
   })
+
+  it('K33: makes the run that a call of this release waits for, and triggers a leader of this release', async () => {
+    const open = async (Kind: typeof Schedule, name: string) =>
+      Kind.open(await ensemble.client(1), '/report', '0 0 1 7 *', { name })
+    const [old, own] = [await open(former.Schedule, 'old'), await open(Schedule, 'own')]
+    const stop = new AbortController()
+    let runs = 0
+    const running = old.run(() => ++runs === 2 && Promise.reject(new Error('disk full')), { signal: stop.signal })
+    await ensemble.advance(1000)
+    expect(await own.trigger({ wait: true })).to.include({ outcome: 'done', by: 'old' })
+    expect((await refused(own.trigger({ wait: true }), 'JOB_FAILED')).message).to.include('disk full')
+    await ensemble.run(Promise.all([running, stop.abort()]))
+
+    const ended = new AbortController()
+    const serving = own.run(() => ended.abort(), { signal: ended.signal })
+    await ensemble.advance(1000)
+    await ensemble.run(Promise.all([old.trigger(), serving]))
+  })
 })

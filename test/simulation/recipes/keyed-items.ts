@@ -162,6 +162,14 @@ export class KeyedItems {
     return runs.at(-1)?.[1].last ?? this.putOf(value)
   }
 
+  /** K34: a running item without the label has the value that a taker has claimed. */
+  checkLabel({ id, status, value, hasLaterPut }: ListedItem<string>): void {
+    if (status !== 'running' || hasLaterPut) return
+    const put = this.putOf(value)
+    if (![...this.#claims].some(([lease, { last }]) => nameOf(parentOf(lease)) === id && last === put))
+      throw new Violation('K34', `${value} is listed as running, and no taker has claimed it`)
+  }
+
   /** Allows the removal of one listed value, until `wasRemoved`. */
   removes(id: string, put: KeyedPut, running: boolean): ItemRemoval {
     const removal = { id, put, running, isDone: false, mayRefuse: false }

@@ -93,6 +93,17 @@ export const queueMutants: readonly RecipeMutant[] = [
       }),
   },
   {
+    name: 'items does not label the value of a later put',
+    rows: ['K34'],
+    scenario: keys,
+    apply: () =>
+      replaceMethod(Queue.prototype, 'items', items => {
+        return async function (this: Queue<unknown>, options) {
+          return (await items.call(this, options)).map(item => ({ ...item, hasLaterPut: false }))
+        }
+      }),
+  },
+  {
     name: 'a worker keeps a slot at concurrency 0',
     rows: ['K23'],
     scenario: keys,

@@ -19,7 +19,9 @@ import { Lease } from '../../../lib/recipes/lease/lease.ts'
 import { PerPath } from '../../../lib/recipes/lease/per-path.ts'
 import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.ts'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.ts'
+import { RequestedRun } from '../../../lib/recipes/schedule/requested-run.ts'
 import { ScheduleExpression } from '../../../lib/recipes/schedule/schedule-expression.ts'
+import { isTriggered, shownState } from '../../../lib/recipes/schedule/schedule-state.ts'
 import { RunRequests } from '../../../lib/recipes/schedule/schedule-trigger.ts'
 import { StateWriter } from '../../../lib/recipes/schedule/state-writer.ts'
 import { Topic } from '../../../lib/recipes/topic/topic.ts'
@@ -394,6 +396,15 @@ export const recipeMutants: readonly RecipeMutant[] = [
           await isPending.call(this)
           return false
         }
+      }),
+  },
+  {
+    name: 'a trigger that waits ends with any triggered run',
+    rows: ['K33'],
+    scenario: { recipes: ['awaited-run'] },
+    apply: () =>
+      replaceMethod(RequestedRun.prototype, 'outcomeIn', () => {
+        return ({ state }) => (state?.last && isTriggered(state.last) ? shownState(state).last : undefined)
       }),
   },
   {

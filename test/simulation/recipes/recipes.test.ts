@@ -64,6 +64,11 @@ describe('simulation of leases and recipes', function () {
     expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
   })
 
+  it('K33: holds for triggers that wait for their runs', async () => {
+    const { violation } = await recipeRun(1, { scenario: { recipes: ['awaited-run'] } })
+    expect(violation, violation?.message).to.equal(undefined)
+  })
+
   it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
     const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
     expect(violation, violation?.message).to.equal(undefined)

@@ -257,6 +257,15 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     expect(last()).to.include({ outcome: 'done', by: '1' })
   })
 
+  it('K33: lets trigger wait for its run, through the death of the process that leads', { faults: [1] }, async () => {
+    await start(1, endless, '0 0 1 7 *')
+    await start(2, undefined, '0 0 1 7 *')
+    const ending = (await open(3, '0 0 1 7 *')).trigger({ wait: true })
+    await bench.until(() => runs.length === 1)
+    bench.kill(1)
+    expect(await bench.run(ending)).to.include({ outcome: 'done', by: '2', attempt: 2 })
+  })
+
   it('ends with its client', async () => {
     const zk = await bench.client(1)
     const schedule = await Schedule.open(zk, '/schedules/report', '@daily')

@@ -1,6 +1,6 @@
 /**
  * Producers that put and cancel a few keys, workers whose concurrency changes, and operators that remove items.
- * - K1: two items of a key never run at once. K18, K21, K22 and K24: keyed-items.ts.
+ * - K1: two items of a key never run at once. K18, K21, K22, K24 and K34: keyed-items.ts.
  * - K23: no item begins above the current concurrency.
  */
 import { BehaviorSubject } from 'rxjs'
@@ -64,6 +64,7 @@ export const queueKeysTrial: MakeTrial = world => {
     const wentBack = chain.watchLoss(life.zk.session.id)
     const { result: listed = [] } = await attempt(life, 'items', timeout => queue.items({ timeout }))
     if (listed.length === 0) return
+    for (const each of listed) items.checkLabel(each)
     const item = listed.find(({ status }) => status === 'running') ?? random.pick(listed)
     const running = random.withProbability(0.5)
     await life.pause(random.waiting(random.pick([5, 100])))

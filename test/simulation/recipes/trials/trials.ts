@@ -21,6 +21,7 @@ import { queueTrial } from './queue-trial.ts'
 import { queueWorkersTrial } from './queue-workers-trial.ts'
 import { rateLimiterTrial } from './rate-limiter-trial.ts'
 import { readWriteLockTrial } from './read-write-lock-trial.ts'
+import { awaitedRunTrial } from './schedules/awaited-run-trial.ts'
 import { liveScheduleTrial } from './schedules/live-schedule-trial.ts'
 import { scheduleTrial } from './schedules/schedule-trial.ts'
 import { triggeredScheduleTrial } from './schedules/triggered-schedule-trial.ts'
@@ -60,6 +61,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'live-schedule': liveScheduleTrial,
   'queue-keys': queueKeysTrial,
   'triggered-schedule': triggeredScheduleTrial,
+  'awaited-run': awaitedRunTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -67,13 +69,19 @@ export const trials = { ...drawnTrials, ...separateTrials }
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
- * So would `live-schedule`, `queue-keys` and `triggered-schedule`.
+ * So would `live-schedule`, `queue-keys`, `triggered-schedule` and `awaited-run`.
  */
 export const fleetTrials = Object.keys(trials).filter(
   name =>
-    !['queue-workers', 'expiring-map', 'lead-stream', 'live-schedule', 'queue-keys', 'triggered-schedule'].includes(
-      name,
-    ),
+    ![
+      'queue-workers',
+      'expiring-map',
+      'lead-stream',
+      'live-schedule',
+      'queue-keys',
+      'triggered-schedule',
+      'awaited-run',
+    ].includes(name),
 )
 
 interface Run

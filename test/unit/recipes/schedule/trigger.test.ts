@@ -5,7 +5,7 @@ import { Client } from '../../../../lib/client/client.ts'
 import { type ClientOptions, type Logger, Permission, ZooKeeperError } from '../../../../lib/index.ts'
 import { logLine } from '../../../../lib/platform/logger.ts'
 import { aborted } from '../../../../lib/platform/waits.ts'
-import { lead, Schedule, type ScheduledJob, type ScheduleOptions } from '../../../../lib/recipes/index.ts'
+import { Schedule, type ScheduledJob, type ScheduleOptions } from '../../../../lib/recipes/index.ts'
 import { withRequest } from '../../../../lib/recipes/schedule/schedule-state.ts'
 import { StateWriter } from '../../../../lib/recipes/schedule/state-writer.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
@@ -172,18 +172,6 @@ describe('K25: a triggered run of a schedule', () => {
     expect(runs).to.deep.equal([])
   })
 
-  it('is refused while a process leads that reads no requests', async () => {
-    const stop = new AbortController()
-    void resultOf(lead(zk, `${PATH}/leader`, lease => lease.lost, { signal: stop.signal }))
-    await ensemble.advance(100)
-    await begin(YEARLY)
-    await refused(remote.trigger(), 'UNIMPLEMENTED')
-    stop.abort()
-    await ensemble.advance(100)
-    await trigger()
-    expect(runs).to.deep.equal(['now'])
-  })
-
   it('is refused while the job is switched off, also during a run, which drops a waiting request', async () => {
     const cron$ = new BehaviorSubject<string | undefined>(undefined)
     const switchTo = (cron: string | undefined) => {
@@ -229,7 +217,7 @@ describe('K25: a triggered run of a schedule', () => {
   })
 
   it('refuses wrong options', async () => {
-    for (const options of [{ timeout: -1 }, { due: 0 }, 7])
+    for (const options of [{ timeout: -1 }, { due: 0 }, { wait: 1 }, { wait: true, timeout: -1 }, 7])
       await refused(remote.trigger(options as never), 'BAD_ARGUMENTS')
     await refused(remote.trigger({ signal: AbortSignal.abort() }), 'ABORTED')
   })
