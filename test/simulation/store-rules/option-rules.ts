@@ -4,6 +4,7 @@ import type { PeerOptions } from '../../../lib/host/options/peer-options.ts'
 import { storeKeysOf } from '../../../lib/platform/auth/store-keys.ts'
 import { decodeIndex } from '../../../lib/store/backup-index.ts'
 import { decrypt } from '../../../lib/store/object-cipher.ts'
+import { blockFromLeader } from '../fleet/store/exits/unacknowledged.ts'
 import { type Instance, SECRET } from '../fleet/store/instance.ts'
 import { BACKUP_MS, type StoredFleet } from '../fleet/store/stored-fleet.ts'
 import { RULE, type RuleRun, type RuleTest, type RuleTests, SET_UP } from './rule-test.ts'
@@ -142,9 +143,6 @@ export const optionRules = {
         const others = [...fleet.wanted]
         const [keeper] = fleet.add(1, KEEPS)
         await run.until('it serves', () => keeper!.zk?.health().ok === true)
-        // The leader tells the standbys once its record has the paths.
-        await run.until('the record has its paths', () => run.record.historyKept !== undefined)
-        await fleet.pass(100)
         await change(keeper!, 'a')
         const haveIt = async () => {
           const images = others.map(({ machine: { host } }) => host!.znodeHistory?.image(host!.core.replica.zxid, 1e6))
@@ -155,6 +153,42 @@ export const optionRules = {
         await keeper!.stop()
         await fleet.pass(OPTIONS_KEPT_MS + 5000)
         fleet.check(RULE, (await haveIt()) > 0 && 'a member still has the history')
+      },
+    },
+    {
+      when: 'a standby that stops last has the changes from before the next write of the record',
+      instances: 4,
+      mutant: [{ file: MEMBERS, from: "'leading' ? this.#kept", to: "'leading' ? this.#recorded" }],
+      async play(fleet, run) {
+        const [standby] = fleet.standbys
+        fleet.failStore(() => ({ effectMs: 25, answerMs: 50 }))
+        const [keeper] = fleet.add(1, KEEPS)
+        await fleet.ends(() => keeper!.zk === undefined && 'it has no client', 10_000, 1)
+        await change(keeper!, 'a', 'b')
+        for (const each of [...fleet.wanted.filter(each => each !== standby), standby!]) {
+          await fleet.pass(1000)
+          await each.stop()
+        }
+        await requireHistory(fleet, run, 'ab')
+      },
+    },
+    {
+      when: 'a new leader tells a standby that its predecessor has not reached',
+      instances: 4,
+      mutant: [{ file: MEMBERS, from: 'return this.#tellHistory()', to: 'return' }],
+      async play(fleet, run) {
+        const [{ leader }, standby] = [fleet, fleet.standbys[0]!]
+        blockFromLeader(fleet, [standby])
+        const [keeper] = fleet.add(1, KEEPS)
+        await run.until('it has a client', () => keeper!.zk !== undefined)
+        await change(keeper!, 'a')
+        leader.kill()
+        await change(keeper!, 'b')
+        const { host } = standby.machine
+        await run.until('the standby has both', () => host!.core.replica.tree.get('/config')?.version === 1)
+        const { pieces = [] } = (await host!.znodeHistory?.image(host!.core.replica.zxid, 1e6)) ?? {}
+        const count = pieces.reduce((sum, { changes }) => sum + changes, 0)
+        fleet.check(RULE, count !== 2 && `the history of the standby has ${count} changes`)
       },
     },
     {
