@@ -11,6 +11,8 @@ export interface SteppedCore extends Pick<PeerCore, Getters | 'liveness' | 'held
   readonly attached?: PeerCore['attached']
   /** For the store. */
   readonly keepHistory?: PeerCore['keepHistory']
+  readonly acked?: PeerCore['acked']
+  readonly applyForExit?: PeerCore['applyForExit']
   readonly suspects?: PeerCore['suspects']
   readonly tieBreakClaim?: PeerCore['tieBreakClaim']
 }

@@ -3,10 +3,11 @@
  * So the leader sends its own acknowledgement to such a follower, in place of COMMIT. docs/internals/design.md shows
  * why that is safe.
  * - It sends none while the members change, nor to a follower that has a write in flight which must stay late (A30).
+ * - No acknowledgement covers an uncommitted txn that `needsCommit` (Z36).
  * - A follower whose disk is behind gets COMMIT after a short wait, so it does not wait for that disk (Z22).
  */
 import type { Commit } from '../../model/messages/messages.ts'
-import { isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
+import { earlier, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 import type { Leadership } from './leadership.ts'
 import type { LearnerProgress } from './learner-progress.ts'
 
@@ -32,10 +33,12 @@ export class EarlyCommit {
     if (!learner.votes || learner.stage !== 'active') return
     const { log, outbox } = this.#leadership
     const { durable, committed } = log
-    if (isAfter(durable, later(committed, learner.leaderAcked)) && this.mayCommitEarly(learner)) {
-      this.acked = learner.leaderAcked = durable
+    const known = later(committed, learner.leaderAcked)
+    const zxid = isAfter(durable, known) && this.mayCommitEarly(learner) ? this.#lastToAck() : known
+    if (isAfter(zxid, known)) {
+      this.acked = learner.leaderAcked = zxid
       learner.committed = committed
-      outbox.send(learner.link, { kind: 'leaderAck', zxid: durable, committed })
+      outbox.send(learner.link, { kind: 'leaderAck', zxid, committed })
     } else if (isAfter(committed, later(learner.committed, learner.leaderAcked))) this.#sendCommit(learner)
     if (this.#waitsForDisk(learner)) this.#behind.add(learner)
     else if (this.#behind.size > 0) this.#behind.delete(learner)
@@ -66,6 +69,13 @@ export class EarlyCommit {
       this.#behind.clear()
     }
     this.recordStep(now)
+  }
+
+  /** The end of the durable log, or the entry before the first one that needs its commit. */
+  #lastToAck(): Zxid {
+    const { log, needsCommit } = this.#leadership
+    const held = needsCommit && log.after(later(this.acked, log.committed))!.find(({ txn }) => needsCommit(txn))
+    return held === undefined ? log.durable : earlier(held.previous, log.durable)
   }
 
   /** A log in memory takes an entry at once, so its acknowledgement is on its way. */

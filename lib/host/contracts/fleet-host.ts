@@ -45,6 +45,7 @@ export interface FleetHost extends MemberHost {
   openEndpoint(endpoint: Endpoint): Promise<void>
   close(): Promise<void>
   abandon(): void
+  applyForExit(): void
   fail(code: ErrorCode, message: string): void
   failAsLeftOut(code: ErrorCode, message: string): void
 }

@@ -83,12 +83,15 @@ export class ZnodeHistoryService {
     return this.#dependencies.store().coverage?.length !== 0
   }
 
-  /** Returns all paths that the core has to report. Undefined if the storage keeps no history for others. */
-  keepForOthers(kept: FleetHistory): readonly string[] | undefined {
+  /**
+   * Returns all paths that the core has to report. Undefined if the storage keeps no history for others.
+   * @param acked a new path begins after this txn too, because an exit may upload it without its history (A45)
+   */
+  keepForOthers(kept: FleetHistory, acked: Zxid): readonly string[] | undefined {
     const { store, replica } = this.#dependencies
     const { keepForOthers } = store()
     if (keepForOthers === undefined) return undefined
-    keepForOthers(kept, replica().zxid)
+    keepForOthers(kept, later(replica().zxid, acked))
     if (!this.hasPaths) this.restart()
     return store().coverage!.map(({ path }) => path)
   }

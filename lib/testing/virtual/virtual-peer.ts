@@ -307,6 +307,10 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     lookUp: (client, request, now) => core.lookUp(client, request, now),
     watched: () => core.watched(),
     keepHistory: paths => core.keepHistory(paths),
+    get acked() {
+      return core.acked
+    },
+    applyForExit: () => core.applyForExit(),
     liveness: now => core.liveness(now),
     get marks() {
       return core.marks

@@ -1,9 +1,10 @@
 /**
  * Which writes a follower must not answer before the leader has committed them (zab/early-commit.ts).
- * A leader with a store uploads what it has committed when its process exits, and that must be every acknowledged
- * write (A30). So under such a leader, only two kinds of writes are answered early:
+ * A leader with a store uploads its tree when its process exits, and that must have every acknowledged write (A30).
+ * So under such a leader, only three kinds of writes are answered early:
  * - A write of locks, leases or claims. It changes only ephemeral znodes, and creates their containers.
  * - A write whose answer waits for the store. Only the leader stores it, after its own commit.
+ * - Any write of znodes, if all voters have disks. The exit then uploads uncommitted txns too (core/exit-upload.ts).
  */
 import { hasVolatileVoter } from '../../../model/members/ensemble-config.ts'
 import type { ForwardedRequest } from '../../../model/messages/messages.ts'
@@ -28,8 +29,8 @@ export function isLateWrite(
 ): boolean {
   // The leader takes a session that it does not know for closed, and removes it from the record in the store.
   if (!isZnodeWrite(request)) return true
-  // If all voters have disks, no answer waits for the store.
-  if (durable && !members.isChanging && hasVolatileVoter(members.list)) return false
+  // A change of the members may move a vote between disks and memory, so it suspends the last two kinds.
+  if (!members.isChanging && (durable || !hasVolatileVoter(members.list))) return false
   const steps: readonly Step[] = request.kind === 'multi' ? request.steps : [request]
   return !steps.some(step => step.kind !== 'check') || !steps.every(step => endsWithSession(step, steps, tree))
 }

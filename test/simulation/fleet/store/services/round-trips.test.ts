@@ -30,6 +30,7 @@ type Prepare = (zk: Client<unknown>, other: Client<unknown>) => Promise<(n: numb
 const calls = {
   'a lock with its release': async zk => () => new Lock(zk, '/locks/report').run(() => undefined),
   'a write': async zk => n => zk.set('/a', n, { upsert: true }),
+  'a write of /config': async zk => n => zk.set('/config', n, { upsert: true }),
   'a setting, until the other follower has it': async (zk, other) => {
     let seen = Promise.withResolvers<void>()
     await zk.create('/setting', -1)
@@ -79,6 +80,10 @@ const limits: readonly (readonly [place: string, call: keyof typeof calls, busy:
   ['in memory', 'a setting, until the other follower has it', [1, 6], [1, 6]],
   ['in memory', "an item, until the other follower's idle worker has it", [4, 19], [2, 37]],
   ['on disks', 'a lock with its release', [2, 14], [2, 14]],
+  ['on disks', 'a write', [1, 7], [1, 7]],
+  ['on disks with a history of /config', 'a write', [1, 7], [1, 7]],
+  ['on disks with a history of /config', 'a lock with its release', [2, 14], [2, 14]],
+  ['on disks with a history of /config', 'a write of /config', [2, 7], [2, 7]],
 ]
 
 describe('at a follower', function () {
@@ -96,8 +101,9 @@ describe('at a follower', function () {
         const isMore = costs.some((cost, pace) => cost.some((figure, at) => figure > most[pace]![at]!))
         assert.ok(!isMore, `it costs ${JSON.stringify(costs)}`)
       }
-      const hasDisks = place === 'on disks'
-      const setting = { hasJournal: true, storeMs: 0.1, diskMs: hasDisks ? 0.1 : 0, hasDisks }
+      const hasDisks = place.startsWith('on disks')
+      const history = place.includes('history') && { historyKept: { paths: ['/config'] } }
+      const setting = { hasJournal: true, storeMs: 0.1, diskMs: hasDisks ? 0.1 : 0, hasDisks, ...history }
       const { violation } = await storeRun({ name: 'round trips', setting, prepare: evenNetwork, play }, 1)
       assert.equal(violation, undefined)
     })

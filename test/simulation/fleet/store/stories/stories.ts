@@ -1,3 +1,4 @@
+import { exits } from '../exits/amid-writes.ts'
 import type { Story } from '../store-run.ts'
 import { backups } from './backups.ts'
 import { crashes } from './crashes.ts'
@@ -22,6 +23,7 @@ export const stories = [
   ...backups,
   ...uploads,
   ...znodeHistory,
+  ...exits,
   ...endedProcesses,
   ...falseReports,
   ...journal,
