@@ -6,6 +6,7 @@ import { claimRules } from './claim-rules.ts'
 import { confirmationRules } from './confirmation-rules.ts'
 import { departureRules } from './departure-rules.ts'
 import { diskRules } from './disk-rules.ts'
+import { exitRules } from './exit-rules.ts'
 import { failoverRules } from './failover-rules.ts'
 import { leaderRules } from './leader-rules.ts'
 import { lockRules } from './lock-rules.ts'
@@ -36,6 +37,7 @@ export const ruleTests: RuleTests = {
   ...confirmationRules,
   ...diskRules,
   ...roomRules,
+  ...exitRules,
 }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {
