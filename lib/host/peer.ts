@@ -14,6 +14,7 @@ import type { Channel } from '../client/channel/channel.ts'
 import { type Client, openClient } from '../client/client.ts'
 import { BusMeter } from '../client/session/bus-meter.ts'
 import { internalsOf, type LeaseLoss, withPartsClosed } from '../client/session/client-internals.ts'
+import { BEGIN_STOP } from '../client/session/client-stop.ts'
 import { inSubscriberContext, rxjs } from '../client/streams/rxjs.ts'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.ts'
 import { ZooKeeperError } from '../model/errors.ts'
@@ -49,6 +50,8 @@ export interface ClientAccess {
   /** @param embedded false for a client in another process */
   channel(embedded?: boolean): Channel
   leaseLost(reason: LeaseLoss): void
+  /** Makes `close()` and `leave()` wait for a client that the peer has not opened itself. */
+  addClient(zk: object): void
   /** Gives a new peer the meters of clients that it does not open itself. */
   useMeters(buses: BusMeter, queues: QueueMeter): void
   /** Adds the causes of `start()` to the peer's health, and so to its metrics. */
@@ -84,6 +87,10 @@ export class OpenedPeer extends PeerClass {
     this.#peer = peer
     this.#options = options
     Object.defineProperty(this, LOGGER, { value: guardLogger(options.logger, {}, () => undefined) })
+    const beginStop = (): void => {
+      for (const zk of this.#clients) internalsOf(zk).stop.begin()
+    }
+    Object.defineProperty(this, BEGIN_STOP, { value: beginStop })
     this.view = peer.view
     offerInspection(this, question => peer.inspect(question), peer.reports)
     this.#id = peer.reported().id
@@ -91,6 +98,7 @@ export class OpenedPeer extends PeerClass {
     clientAccess.set(this, {
       channel: embedded => this.#channel(undefined, embedded),
       leaseLost: this.#metrics.leaseLost,
+      addClient: zk => this.#addClient(zk),
       useMeters: (buses, queues) => void Object.assign(this.#metrics, { buses, queues }),
       amendHealth: amend => void this.#amendments.push(amend),
       onEnded: listener => (peer.lifecycle.ended ? listener(this.status) : void this.#onEnded.push(listener)),
@@ -156,8 +164,7 @@ export class OpenedPeer extends PeerClass {
     internalsOf(zk).leaseLost = this.#metrics.leaseLost
     internalsOf(zk).buses = this.#metrics.buses
     internalsOf(zk).queues = this.#metrics.queues
-    this.#clients.add(zk)
-    internalsOf(zk).onClosed(() => this.#clients.delete(zk))
+    this.#addClient(zk)
     return zk
   }
 
@@ -369,6 +376,9 @@ export class OpenedPeer extends PeerClass {
    * the disk still needs. Unless that option is set, a last upload to the store that makes progress may take 28.5 s,
    * and a leave during a change of the members 10 s. Rejects if a resource could not be closed cleanly.
    *
+   * Before `closeTimeoutMs` begins, it aborts the `signal` of each client, and waits up to 5 s for the recipes that
+   * have it.
+   *
    * The vote moves within 60 % of `closeTimeoutMs`, or stays. A voter also waits while the others need it for a quorum,
    * as when a new disk catches up. After 80 % it closes with a warning, and they continue when it is back.
    *
@@ -388,10 +398,19 @@ export class OpenedPeer extends PeerClass {
     await this.close()
   }
 
-  /** A stop closes the clients, and so waits for their parts. */
+  #addClient(zk: object): void {
+    this.#clients.add(zk)
+    internalsOf(zk).onClosed(() => this.#clients.delete(zk))
+  }
+
+  /** A stop closes the clients. So it first waits for their recipes, and afterwards for their parts. */
   #withClients(stop: () => Promise<void>): Promise<void> {
-    const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts!])
-    return withPartsClosed(stop(), parts)
+    const close = (): Promise<void> => {
+      const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts!])
+      return withPartsClosed(stop(), parts)
+    }
+    const waits = [...this.#clients].flatMap(zk => internalsOf(zk).stop.finishWork() ?? [])
+    return waits.length === 0 ? close() : Promise.all(waits).then(close)
   }
 
   #channel(...given: Parameters<RunningPeer['channel']>): Channel {

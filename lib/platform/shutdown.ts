@@ -99,6 +99,7 @@ export class Shutdown {
   #closed: Promise<void> | undefined
   #workEnded: Promise<void> | undefined
   #recipesStopped: Promise<unknown> | undefined
+  #stopRecorded: Promise<unknown> | undefined
   #forgetHangup: (() => void) | undefined
   #closeNow = (): void => undefined
   #isListening = false
@@ -171,6 +172,8 @@ export class Shutdown {
       this.#stops.delete(entry)
       this.#run({ timeout: STOP_WORK_MS, isHandover: true }, entry.stop)
     }
+    const recorded = this.calls.recordStop(this.#runtime)
+    if (recorded) this.#run({ timeout: STOP_WORK_MS, isHandover: true }, () => recorded)
     const timeout = this.#longestTimeout
     this.calls.begin(this.#runtime)
     this.#workEnded = new Promise<void>(resolve => {
@@ -211,6 +214,8 @@ export class Shutdown {
       cancel()
     }
     this.#closeNow()
+    // A worker without a signal has taken further items meanwhile.
+    this.#stopRecorded ??= this.calls.recordStop(this.#runtime)
     const warn = () => this.#log?.warn(`${LATE_RECIPE} within ${STOP_WORK_MS} ms`)
     if (this.#stops.size > 0)
       this.#recipesStopped ??= this.#waitAtMost(
@@ -218,7 +223,7 @@ export class Shutdown {
         Promise.all([...this.#stops].map(({ stop }) => stop())),
         warn,
       )
-    await this.#recipesStopped
+    await Promise.all([this.#recipesStopped, this.#stopRecorded])
   }
 
   /**

@@ -33,6 +33,14 @@ export interface ClientSession {
   readonly session: SessionInfo
 
   /**
+   * Aborts when `close()` of this client or of its peer begins, with an error of the code ABORTED. That call first
+   * waits up to 5 s for the running function of each recipe that has this signal. All views of a client share it.
+   *
+   * @example await queue.work(sendMail, { signal: zk.signal })
+   */
+  readonly signal: AbortSignal
+
+  /**
    * Authenticates with the credentials `auth` and adds that identity. It applies to all later calls, also after a
    * reconnect, and ACL entries of the scheme `auth` expand to it.
    * Rejects with AUTH_FAILED, which ends the client, and with IDENTITY_LIMIT past 64 identities, which does not.
@@ -62,6 +70,9 @@ export interface ClientSession {
    * Closes the session after the earlier calls, which deletes its ephemeral znodes. Observables complete. Idempotent,
    * and never rejects. If the ensemble is unreachable, the session expires there. Before the first session of a client
    * with `wait: false` it ends at once, and the waiting calls reject with CLOSED.
+   *
+   * It first aborts `signal`, and waits up to 5 s for the recipes that have that signal. The client works meanwhile.
+   * It does not wait for a recipe whose function calls it, except `lead$` and `run$`.
    *
    * @example await zk.close()
    */

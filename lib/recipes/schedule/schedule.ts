@@ -23,8 +23,10 @@ import { checkWait, sleep, type WaitOptions } from '../lease/scope.ts'
 import { markStale } from '../lease/wait-queue-view.ts'
 import { type AnyClient, textOrNothing } from '../lease/znodes.ts'
 import { electionAt, leadIn } from '../locks/lead.ts'
+import { endsByStop } from '../work/graceful-stop.ts'
 import { followOption } from '../work/live-option.ts'
 import { cronTimes } from './cron-times.ts'
+import { LeadershipEnd } from './leadership-end.ts'
 import { expressionOf, ScheduleExpression } from './schedule-expression.ts'
 import type { ScheduledJob } from './schedule-job.ts'
 import { ScheduleLeader } from './schedule-leader.ts'
@@ -86,7 +88,9 @@ const jobs = new InUse<Job>()
  *
  * @example
  * const nightly = await Schedule.open(zk, '/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
- * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), { signal })
+ * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), {
+ *   signal: zk.signal,
+ * })
  */
 export class Schedule {
   /** The znode of the schedule. */
@@ -170,15 +174,17 @@ export class Schedule {
 
   /**
    * Runs the job whenever it is due and this process leads. An error of the job is logged, and is the outcome.
-   * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
-   * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with
+   * After `signal` has aborted, a running job gets time to finish, 4 s by default, and then `lease.signal` aborts. If
+   * the job throws during the stop, another process makes the next attempt. The call resolves when the job has ended.
+   *
+   * Rejects if the client ends before `signal` aborts, with SESSION_EXPIRED or CLOSED, and with
    * NO_AUTH. `timeout` limits each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client
    * runs another job at the same path. If an observable expression ends without a valid value, so does the call.
    *
    * If the job returns an observable, the run lasts until that completes. A lost lease, `runTimeoutMs` and the end of
    * the client unsubscribe from it.
    *
-   * @example await nightly.run(({ due }) => report(due), { signal })
+   * @example await nightly.run(({ due }) => report(due), { signal: zk.signal })
    */
   run(job: ScheduledJob, options: WaitOptions = {}): Promise<void> {
     return this.#leader.activity.of(this.#run(job, options), options?.signal)
@@ -196,16 +202,19 @@ export class Schedule {
     const withdraw = this.#register(own)
     const election = electionAt(joinPath(this.path, 'leader'), acl, READS_REQUESTS)
     const ended = new AbortController()
+    const end = new LeadershipEnd(signal)
     try {
       const expression = await this.#follow(signal, ended.signal)
       own.expression = expression
       while (expression !== undefined && !signal?.aborted) {
-        const serve = (lease: Lease) => this.#leader.serve(lease, { job, expression, signal })
-        await leadIn(this.#zk, election, name, serve, { signal, timeout })
+        const serve = (lease: Lease) => this.#leader.serve(lease, { job, expression, signal, end })
+        await leadIn(this.#zk, election, name, serve, { signal: end.signal, timeout })
       }
     } catch (error) {
-      if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
+      const site = { what: 'the stop of a schedule', path: this.path }
+      if (!endsByStop(internalsOf(this.#zk), site, signal, error)) throw error
     } finally {
+      end.close()
       ended.abort('ended')
       withdraw()
     }
@@ -295,7 +304,7 @@ export class Schedule {
       // It rejects if the client has ended.
       await internals.nextSession({ signal })
     }
-    if (failure) throw failure.error
+    if (failure && !signal?.aborted) throw failure.error
     return expression
   }
 

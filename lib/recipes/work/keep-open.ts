@@ -1,8 +1,17 @@
-/** Makes the stop of `start()` know a function that a recipe runs. */
+/** The hook by which the stop of a client knows a function that a recipe runs. */
 import type { ClientInternals } from '../../client/session/client-internals.ts'
 import type { RecipeCall } from '../../platform/stopping/running-calls.ts'
 
-/** Settles as `work` does. If the stop aborts the call's signal, it waits for that. */
-export function keepOpen<R>({ started }: ClientInternals, call: RecipeCall, work: () => Promise<R>): Promise<R> {
-  return started?.calls?.during(call, work) ?? work()
+/**
+ * Settles as `work` does. If the stop aborts the call's signal, it waits for that.
+ * @param work gets the limit of that wait, in ms
+ */
+export function keepOpen<R>(
+  { stop, beforeClose }: ClientInternals,
+  call: RecipeCall,
+  work: (limitMs: number) => Promise<R>,
+): Promise<R> {
+  const forgetClose = call.onStop && beforeClose(call.onStop)
+  const running = stop.calls.during(call, work)
+  return forgetClose === undefined ? running : running.finally(forgetClose)
 }

@@ -71,10 +71,9 @@ describe("the caller's signal", () => {
       expect(await afterAbort(() => pause(1000))).to.equal(undefined)
     })
 
-    it('delays the item of a handler that ignores it and fails', async () => {
+    it('returns at once the item of a handler that ignores it and throws', async () => {
       const failing = () => pause(1000).then(() => Promise.reject(new Error('no such customer')))
-      await refused(afterAbort(failing), 'OPERATION_TIMEOUT')
-      expect(await zk.getChildren('/q/delayed')).to.have.length(1)
+      expect(await afterAbort(failing)).to.equal(2)
     })
 
     it('returns at once the item of a handler that stops early', async () => {

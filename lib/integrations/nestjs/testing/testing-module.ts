@@ -1,5 +1,6 @@
 /** Replaces `start()` with a client of a virtual ensemble. All else in `VivariumModule` is as in production. */
 import { type DynamicModule, type FactoryProvider, Module } from '@nestjs/common'
+import { internalsOf } from '../../../client/session/client-internals.ts'
 import { ZooKeeperError } from '../../../model/errors.ts'
 import { anyValue, type Checks, checkOptions, methods } from '../../../platform/option-checks.ts'
 import { SHUTDOWN, Shutdown } from '../../../platform/shutdown.ts'
@@ -63,6 +64,7 @@ async function startOn(
   const client = await ensemble.client(member, { ...clientOptionsOf(options, undefined), wait: options.wait ?? true })
   const peer = ensemble.peers.get(member)!
   const shutdown = new Shutdown(() => client.close())
+  internalsOf(client).stop.follow(shutdown)
   const close = async (): Promise<void> => {
     shutdown.begin(new ZooKeeperError('ABORTED', 'the client is closed'))
     await client.close().finally(() => shutdown.end())

@@ -1,12 +1,13 @@
 /**
  * `Queue.work`: takes items in a loop, and ends each by the result of its handler.
- * - An item is never done by a handler that the caller's signal may have cut short.
- * - A handler that does not use the lease's signal finishes its item, also after the caller's signal has aborted.
+ * - After the caller's signal, no handler begins, and those in progress get time to finish their items (K30).
+ * - An item is never done by a handler that the lease's signal may have cut short.
+ * - The slot of a removed item is free at once, whatever its handler does (K32).
  * - A graceful stop is no failure of the items in progress. A stop after an uncaught error counts as a crash.
  */
 
 import { NEVER, type Observable } from 'rxjs'
-import { Callback, type CallbackSite, isInterruption, WORK_SLOW_MS } from '../../../client/session/callback.ts'
+import { Callback, type CallbackSite, WORK_SLOW_MS } from '../../../client/session/callback.ts'
 import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.ts'
 import { badArguments } from '../../../client/values/client-options.ts'
 import { hasCode } from '../../../model/errors.ts'
@@ -14,11 +15,13 @@ import { TIMER_MS_MAX } from '../../../model/timing.ts'
 import { currentContext } from '../../../platform/async-context.ts'
 import { isWhole } from '../../../platform/option-checks.ts'
 import { isObservable, isToAwait, refuseGenerator } from '../../../platform/returned-work.ts'
-import { awaitAtMost, onAbort } from '../../../platform/waits.ts'
+import { onAbort } from '../../../platform/waits.ts'
+import type { Lease } from '../../lease/lease.ts'
 import { PerPath } from '../../lease/per-path.ts'
 import { checkNames } from '../../lease/recipe-options.ts'
 import { checkWait, stateWhere, type WaitOptions } from '../../lease/scope.ts'
 import { lacksSpace, pauseAfterRefusal } from '../../refused-writes.ts'
+import { afterTimeToFinish, endsByStop, isAbortOfJob, isGracefulStop } from '../../work/graceful-stop.ts'
 import { keepOpen } from '../../work/keep-open.ts'
 import { followOption } from '../../work/live-option.ts'
 import { withRunTimeout } from '../../work/run-timeout.ts'
@@ -32,7 +35,10 @@ import { type Turn, WorkerSlots } from './worker-slots.ts'
 
 /** Options of `Queue.work`. */
 export interface WorkOptions {
-  /** Stops taking items, and aborts `lease.signal` of those in progress. */
+  /**
+   * Stops taking items. Those in progress get time to finish, 4 s by default, and then their `lease.signal` aborts.
+   * In a service, pass `zk.signal`.
+   */
   readonly signal?: AbortSignal | undefined
   /**
    * Limits each wait for an item, in ms. The call then finishes the items in progress, and rejects with
@@ -65,15 +71,16 @@ interface Worker<T> {
   readonly handle: Handle<T>
   readonly signal: AbortSignal | undefined
   readonly runTimeoutMs: number | undefined
-  /** For each item in progress, the function that tells it of a stop. */
-  readonly stops: Set<() => Promise<void>>
+}
+
+interface Slot {
+  /** Tells the item of a stop. Undefined while no handler runs. */
+  noteStop?: (() => Promise<void>) | undefined
 }
 
 type Handle<T> = (item: QueueItem<T>) => unknown
 
 const CONCURRENCY_MAX = 1000
-/** How long a stopping instance waits for the records of its items. It may have no quorum. */
-const RECORD_STOP_MS = 1000
 
 const runningItems = new PerPath<RunningItems>()
 
@@ -103,24 +110,27 @@ export async function workOn<T>(
   const internals = internalsOf(zk)
   const site = { what: 'the handler of a queue', path: layout.root, slowMs: WORK_SLOW_MS + (runTimeoutMs ?? 0) }
   const inContext = currentContext()
-  const worker: Worker<T> = { internals, site, handle, signal, runTimeoutMs, stops: new Set() }
+  const worker: Worker<T> = { internals, site, handle, signal, runTimeoutMs }
+  const stopSite = { what: 'the stop of a worker', path: layout.root }
   let timedOut: unknown
   const turnsOf = (running: RunningItems, stop: () => void): Turn => {
+    const slot: Slot = {}
+    const onStop = () => slot.noteStop?.()
     let workedAt = internals.clock.now()
     return async (wait, taken) => {
       const began = internals.clock.now()
       let item: QueueItem<T> | undefined
-      const turn = async (): Promise<void> => {
+      const turn = async (limitMs: number): Promise<void> => {
         item = await take({ signal: wait, timeout, [RUNNING]: running })
         taken()
-        await activity.during(workOnOne(item, worker))
+        await activity.during(workOnOne(item, worker, slot, limitMs))
       }
       try {
-        // The stop also waits for a claim in flight, whose item is still handled.
-        await inContext(keepOpen, internals, { ...site, signal, isIdle: () => item === undefined }, turn)
+        // The stop also waits for a claim in flight, so that its item is given back.
+        await inContext(keepOpen, internals, { ...site, signal, onStop, isIdle: () => item === undefined }, turn)
         workedAt = internals.clock.now()
       } catch (error) {
-        if ((wait.aborted || signal?.aborted) && hasCode(error, 'ABORTED')) return
+        if ((wait.aborted && hasCode(error, 'ABORTED')) || endsByStop(internals, stopSite, signal, error)) return
         // An item whose lease is lost is delivered again.
         if (hasCode(error, 'LEASE_LOST')) return
         if (lacksSpace(error) && began - workedAt <= (timeout ?? Number.POSITIVE_INFINITY))
@@ -137,10 +147,11 @@ export async function workOn<T>(
     activity.nextJobInMs = () => running.nextDueAt - internals.clock.now()
     const slots: WorkerSlots = new WorkerSlots(() => turnsOf(running, () => slots.stop()))
     const over = new AbortController()
-    const cleanUps = [signal && onAbort(signal, () => slots.stop()), watchStops(worker), () => over.abort()]
+    const cleanUps = [signal && onAbort(signal, () => slots.stop()), watchUncaughtErrors(), () => over.abort()]
     try {
       if (signal?.aborted === true) slots.stop()
-      const fail = (error: unknown) => slots.fail(error)
+      // The observable may end with the stop, and the client may close before the handlers have ended.
+      const fail = (error: unknown) => void (isGracefulStop(signal) || slots.fail(error))
       // Without a slot, no call of `take` reports the end of the client.
       if (isLive) untilClientEnds(internals, over.signal).catch(error => over.signal.aborted || fail(error))
       const what = 'the concurrency of a worker'
@@ -152,7 +163,7 @@ export async function workOn<T>(
     }
   }
   await runningItems.use({ zk, owner: internals, path: layout.root }, () => new RunningItems(internals), work)
-  if (timedOut !== undefined) throw timedOut
+  if (timedOut !== undefined && !isGracefulStop(signal)) throw timedOut
 }
 
 /** Rejects with the error that ends the client, or with ABORTED. */
@@ -163,56 +174,64 @@ async function untilClientEnds(internals: ClientInternals, signal: AbortSignal):
   }
 }
 
-/** Tells the items in progress of a stop: by the signal, the instance or `close()`. Returns the clean-up. */
-function watchStops<T>({ internals, signal, stops }: Worker<T>): () => void {
-  const { clock, started } = internals
-  const noteStop = () => Promise.all([...stops].map(stop => stop()))
-  const briefly = () => awaitAtMost(clock, { ms: RECORD_STOP_MS }, noteStop())
-  const cleanUps = [
-    signal && onAbort(signal, noteStop),
-    started?.beforeStop(briefly, () => stops.size === 0),
-    // A worker without a signal takes further items until the client closes.
-    started?.beforeStop(briefly, () => true),
-    internals.beforeClose(noteStop),
-    watchUncaughtErrors(),
-  ]
+/** Returns the clean-up. A stop after an uncaught error counts as a crash. */
+function watchStops<T>(item: QueueItem<T>, { signal }: Worker<T>, slot: Slot, limitMs: number): () => void {
+  const { lease } = item
+  const hadUncaughtError = noteUncaughtErrors()
+  const noteStop = () => item.noteStop(!hadUncaughtError())
+  slot.noteStop = noteStop
+  const unlisten = signal && onAbort(signal, noteStop)
+  let forgetSignal: (() => void) | undefined
+  const cancel = afterTimeToFinish(lease, signal, limitMs, () => {
+    forgetSignal = lease.abortWith(signal)
+  })
   return () => {
-    for (const cleanUp of cleanUps) cleanUp?.()
+    slot.noteStop = undefined
+    unlisten?.()
+    cancel()
+    forgetSignal?.()
   }
 }
 
-async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void> {
-  const { internals, site, signal, runTimeoutMs, stops } = worker
+/** Settles as the handler does. Resolves earlier if the item is removed, because its handler may hang. */
+function unlessRemoved(lease: Lease, handling: Promise<undefined>): Promise<undefined> {
+  const { promise, resolve, reject } = Promise.withResolvers<undefined>()
+  handling.then(resolve, reject)
+  void lease.lost.then(() => lease.loss === 'deleted' && resolve(undefined))
+  return promise
+}
+
+async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>, slot: Slot, limitMs: number): Promise<void> {
+  const { internals, site, signal, runTimeoutMs } = worker
+  // The stop has begun in the microtasks since the claim. A postponement counts under no limit.
+  if (signal?.aborted) return item.postpone(0)
   const handler = new Callback(internals, site, worker.handle)
   const { lease } = item
   const noticed = noticedAbortOf(lease)
-  const hadUncaughtError = noteUncaughtErrors()
-  const noteStop = () => item.noteStop(!hadUncaughtError())
-  stops.add(noteStop)
-  if (signal?.aborted) void noteStop()
-  const unlisten = lease.abortWith(signal)
+  const unwatch = watchStops(item, worker, slot, limitMs)
   const fields = { item: item.id, deliveries: item.deliveries }
   const call = async (): Promise<undefined> => {
     try {
       const result = await handler.call(item)
       if (isToAwait(result)) await handler.finish(() => runToEnd(result, lease, site.path))
     } catch (error) {
-      if (!isInterruption(error, lease.ownSignal)) handler.failed(error, fields)
+      if (!isAbortOfJob(error, lease.ownSignal, signal)) handler.failed(error, fields)
       throw error
     }
   }
   let failure: { readonly reason: unknown } | undefined
   try {
-    const reason = await withRunTimeout(internals, { runTimeoutMs, lease, site, fields }, call)
+    const run = { runTimeoutMs, lease, site, fields }
+    const reason = await withRunTimeout(internals, run, () => unlessRemoved(lease, call()))
     failure = reason && { reason }
   } catch (reason) {
     failure = { reason }
   }
-  unlisten()
-  stops.delete(noteStop)
+  unwatch()
   // The handler may have ended the item itself.
   if (lease.whyEnded !== undefined) return
-  // A handler that returns after an abort does not say whether it has finished. One without the signal must have.
+  // A handler that returns after the abort of its lease does not say whether it has finished, if it has read the signal.
   if (signal?.aborted && noticed() !== undefined) await lease.release()
-  else await (failure ? item.retry({ delay: item.retryDelay, ...failure }) : item.done())
+  else if (failure) await item.retry({ delay: signal?.aborted ? 0 : item.retryDelay, ...failure })
+  else await item.done()
 }

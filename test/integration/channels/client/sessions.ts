@@ -3,7 +3,8 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, type ClientOptions, op, type Stat, text } from '../../../../lib/index.ts'
-import { record } from '../../../support/peers/observations.ts'
+import { Lock } from '../../../../lib/recipes/index.ts'
+import { aborted, record } from '../../../support/peers/observations.ts'
 import { refused } from '../../../support/refusal.ts'
 import { suite } from '../suite.ts'
 
@@ -54,6 +55,22 @@ export const sessionsSuite = suite('Client, sessions', ({ bench, it, beforeEach 
     expect([states.values, states.ends, ends()]).to.deep.equal([['connected', 'closed'], ['complete'], ['complete']])
     expect(await other.exists('/mine', { fresh: true })).to.equal(undefined)
     await refused(firstValueFrom(zk.data$('/t')), 'CLOSED')
+  })
+
+  it('signal: aborts at close(), which waits for the recipes that have it', async () => {
+    const zk = await bench.client(1)
+    const { signal } = zk
+    const running = Promise.withResolvers<void>()
+    const writeLast = async () => {
+      running.resolve()
+      await aborted(signal)
+      await zk.sync()
+      return zk.create('/last')
+    }
+    const written = new Lock(zk, '/lock').run(writeLast, { signal })
+    await running.promise
+    await zk.close()
+    expect([await written, signal.reason.code]).to.deep.equal(['/last', 'ABORTED'])
   })
 
   it('asyncDispose: closes the client', async () => {

@@ -22,6 +22,7 @@ import { queueWorkersTrial } from './queue-workers-trial.ts'
 import { rateLimiterTrial } from './rate-limiter-trial.ts'
 import { readWriteLockTrial } from './read-write-lock-trial.ts'
 import { awaitedRunTrial } from './schedules/awaited-run-trial.ts'
+import { jobStopsTrial } from './schedules/job-stops-trial.ts'
 import { liveScheduleTrial } from './schedules/live-schedule-trial.ts'
 import { scheduleTrial } from './schedules/schedule-trial.ts'
 import { triggeredScheduleTrial } from './schedules/triggered-schedule-trial.ts'
@@ -62,6 +63,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'queue-keys': queueKeysTrial,
   'triggered-schedule': triggeredScheduleTrial,
   'awaited-run': awaitedRunTrial,
+  'job-stops': jobStopsTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -69,7 +71,7 @@ export const trials = { ...drawnTrials, ...separateTrials }
 /**
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
- * So would `live-schedule`, `queue-keys`, `triggered-schedule` and `awaited-run`.
+ * So would `live-schedule`, `queue-keys`, `triggered-schedule`, `awaited-run` and `job-stops`.
  */
 export const fleetTrials = Object.keys(trials).filter(
   name =>
@@ -81,6 +83,7 @@ export const fleetTrials = Object.keys(trials).filter(
       'queue-keys',
       'triggered-schedule',
       'awaited-run',
+      'job-stops',
     ].includes(name),
 )
 
