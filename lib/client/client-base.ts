@@ -40,6 +40,7 @@ export const clientMembers = {
   state$: 'getter',
   session$: 'getter',
   session: 'getter',
+  signal: 'getter',
   close: 'method',
   [Symbol.asyncDispose]: 'method',
 } as const

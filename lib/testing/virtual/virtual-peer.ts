@@ -207,10 +207,14 @@ export class VirtualPeer {
       )
     const channel = host.parts.channels.channel({ identities: options?.identities })
     const meters = this.#meters
+    const { addClient } = clientAccess.get(this.#opened!)!
     const opening = openClient(gated(channel, process), options, this.#dependencies.random)
     // The caller gets the error.
     opening.then(
-      client => Object.assign(internalsOf(client), meters),
+      client => {
+        Object.assign(internalsOf(client), meters)
+        addClient(client)
+      },
       () => undefined,
     )
     return opening

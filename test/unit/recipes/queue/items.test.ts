@@ -151,7 +151,7 @@ describe('the items of a queue', () => {
       await (await queue.take()).postpone(0)
       await (await queue.take()).retry()
       const stop = new AbortController()
-      await queue.work(({ lease }) => [lease.signal, stop.abort()], { signal: stop.signal })
+      await queue.work(() => [stop.abort(), stop.signal.throwIfAborted()], { signal: stop.signal })
       expect(await only()).to.include({ lastError: 'later', deliveries: 5 })
     })
 
