@@ -14,4 +14,5 @@ export {
 } from './health-handler.ts'
 export type { HttpResponse, RawRequest, RawResponse } from './http-adapter.ts'
 export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.ts'
+export { type PositionHandler, type PositionRequest, positionHandler } from './position-handler.ts'
 export type { ReadinessOptions } from './readiness.ts'

@@ -12,6 +12,7 @@ import type { ChannelHistory } from '../client/channel/znode-history.ts'
 import { type CorrectedClock, correctedClock } from '../host/clients/corrected-clock.ts'
 import { ZooKeeperError } from '../model/errors.ts'
 import { blockingCause } from '../model/health-causes.ts'
+import { ZERO } from '../model/zxid.ts'
 import type { ClientClock, Clock } from '../platform/clock.ts'
 import { queueMicrotask } from '../platform/timers.ts'
 
@@ -139,6 +140,18 @@ export class OpeningChannel implements Channel {
   }
 
   readonly readReplica: Channel['readReplica'] = async request => this.#opened?.readReplica?.(request)
+
+  readonly nextProgress: Channel['nextProgress'] = known => {
+    if (this.#opened !== undefined) return this.#opened.nextProgress!(known)
+    if (known.hasLeader) return Promise.resolve({ zxid: ZERO, hasLeader: false })
+    return new Promise(resolve => {
+      const ask = (opened: Channel) => {
+        resolve(opened.nextProgress!(known))
+        return () => undefined
+      }
+      this.#whenOpen(ask, () => undefined)
+    })
+  }
 
   /** A client is between attachments only after it had one. */
   readonly onStopped: Channel['onStopped'] = callback => this.#opened?.onStopped?.(callback) ?? (() => undefined)

@@ -55,6 +55,9 @@ export class ChannelServer {
       readReplica: ({ id, identities, request }) => {
         void answerCall(mailbox, id, () => this.#channel(identities).readReplica!(request))
       },
+      nextProgress: ({ id, known }) => {
+        void answerCall(mailbox, id, () => this.#channel(undefined).nextProgress!(known))
+      },
       history: ({ id, identities, method, given }) => {
         const history = this.#channel(identities).history!
         void answerCall(mailbox, id, () => Reflect.apply(history[method], history, given))

@@ -2,7 +2,7 @@
  * The messages between the application's thread and the peer's. Each survives a structured clone.
  * The application's side assigns the `id` of each attachment, feed and call.
  */
-import type { AttachOptions, ChannelReceiver } from '../client/channel/channel.ts'
+import type { AttachOptions, ChannelReceiver, ReplicaProgress } from '../client/channel/channel.ts'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../client/channel/subtree-feed.ts'
 import type { AuditEvent } from '../host/clients/audit.ts'
 import type { Addresses } from '../host/running-peer.ts'
@@ -35,6 +35,7 @@ export type Report = { status: PackedStatus; health: Health }
 export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
   | Message<'readReplica', { identities: Rights; request: LookUpRequest }>
+  | Message<'nextProgress', { known: ReplicaProgress }>
   | Message<'readings'>
   | Message<'report'>
   | Message<'inspect', { question: Question }>

@@ -2,7 +2,7 @@
  * Channels from the application's clients to a peer in another thread. They offer everything that a local channel
  * does, except synchronous look-ups.
  */
-import type { Channel } from '../client/channel/channel.ts'
+import type { Channel, ReplicaProgress } from '../client/channel/channel.ts'
 import { StopListeners } from '../client/channel/channel.ts'
 import { SharedMirrors } from '../client/channel/shared-mirrors.ts'
 import { UpdateLocks } from '../client/channel/update-locks.ts'
@@ -14,6 +14,8 @@ import type { Rights } from './messages.ts'
 import { Calls } from './promised-calls.ts'
 import { ThreadAttachments, type ThreadChannelOptions } from './thread-attachments.ts'
 import { ThreadFeeds } from './thread-feeds.ts'
+
+const ignore = (): void => undefined
 
 export class ThreadChannels {
   readonly calls: Calls
@@ -48,9 +50,11 @@ export class ThreadChannels {
       expiresWithLease: true,
       hasAllRights: identities === undefined,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
-      // The call fails if the thread has ended, which also ends the client.
+      // These calls fail if the thread has ended, which also ends the client.
       readReplica: request =>
         this.calls.make<ResponseAt | undefined>({ kind: 'readReplica', identities, request }).catch(() => undefined),
+      nextProgress: known =>
+        new Promise(resolve => this.calls.make<ReplicaProgress>({ kind: 'nextProgress', known }).then(resolve, ignore)),
       history: historyKept && this.#history(identities),
     }
   }

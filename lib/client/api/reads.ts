@@ -94,4 +94,24 @@ export interface ClientReads<T> {
    * @example await zk.sync(); const { value } = await zk.get('/config')
    */
   sync(path?: string, options?: CallOptions): Promise<bigint>
+
+  /**
+   * How far this client is, as a text of at most 18 characters. It covers all that the client has written or read.
+   * Send it with a message, so that the receiver can call `reach`. A `Bus` and a `GroupDispatcher` do that for you.
+   *
+   * @example await tokens.set(token, user); await producer.send({ token, position: zk.position() })
+   */
+  position(): string
+
+  /**
+   * Waits until the reads of this client have all that another client had at its `position()`. So do its live mirrors,
+   * shared values, maps, settings and flags. It sends no message if the client is there already, or if the peer in this
+   * process gets there within 50 ms. Otherwise the waiting calls share one `sync`. That also ends the wait for a
+   * position that is forged, or from another ensemble.
+   *
+   * Rejects with BAD_ARGUMENTS if the text is no position, and with OPERATION_TIMEOUT after `timeout`.
+   *
+   * @example await zk.reach(message.position); const user = tokens.get(message.token)
+   */
+  reach(position: string, options?: CallOptions): Promise<void>
 }

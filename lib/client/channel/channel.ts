@@ -105,6 +105,12 @@ export interface ChannelAttachment {
   detach(): void
 }
 
+export interface ReplicaProgress {
+  /** The last txn that the replica has applied. */
+  readonly zxid: Zxid
+  readonly hasLeader: boolean
+}
+
 export interface Channel {
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment
   /**
@@ -121,6 +127,12 @@ export interface Channel {
    * @default state streams wait until the session can read
    */
   readonly readReplica?: ((request: LookUpRequest) => Promise<ResponseAt | undefined>) | undefined
+  /**
+   * Resolves as soon as the replica's progress differs from `known`, and the feeds have delivered all changes up to it.
+   * It needs no session and never rejects. It may stay pending once the replica has stopped.
+   * @default the client sends a `sync`
+   */
+  readonly nextProgress?: ((known: ReplicaProgress) => Promise<ReplicaProgress>) | undefined
   /** @internal Another process still has the replica, and gives each feed its first state. */
   readonly isTakingOver?: boolean | undefined
   /**

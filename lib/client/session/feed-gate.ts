@@ -23,6 +23,11 @@ export interface GatedFeed {
   noticed(event: ChannelEvent): void
   /** Returns a predicate that is true once the receiver has every change that the feed has noticed so far. */
   mark(): () => boolean
+  /**
+   * As `mark` for a live mirror that is behind, and otherwise undefined. A mirror that is not live goes live only with
+   * every change that the feed has noticed so far.
+   */
+  markMirror?(): (() => boolean) | undefined
   suspended(lost: boolean): void
 }
 
@@ -40,6 +45,8 @@ export class FeedGate {
   readonly feeds = new Set<GatedFeed>()
   /** The callbacks of the feeds' own reads, which bypass the gate. */
   readonly early = new WeakMap<ClientRequest, EarlyAnswer>()
+  /** Called when a feed has advanced or ended. */
+  onAdvance: (() => void) | undefined
   readonly #channel: Channel
   readonly #held = new LinkedQueue<Held>()
   /** True while the microtasks of a released delivery may still run. */
@@ -101,6 +108,17 @@ export class FeedGate {
   /** Called when a feed has advanced or ended. All microtasks run between two released deliveries, as on a channel. */
   open(): void {
     if (!this.#isOpening && this.#held.size > 0) this.#releaseSoon()
+    this.onAdvance?.()
+  }
+
+  /** Returns a predicate that is true once each live mirror has all that the replies so far reflect. */
+  markMirrors(): () => boolean {
+    const marks: (() => boolean)[] = []
+    for (const feed of this.feeds) {
+      const mark = feed.markMirror?.()
+      if (mark !== undefined) marks.push(mark)
+    }
+    return () => marks.every(isReached => isReached())
   }
 
   get #isOpen(): boolean {

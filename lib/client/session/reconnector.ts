@@ -13,6 +13,7 @@ import { withJsonForm } from '../../model/json-form.ts'
 import { STORED_PATH } from '../../model/messages/peer-paths.ts'
 import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.ts'
 import type { ResponseAt } from '../../model/messages/response.ts'
+import type { WatchEvent } from '../../model/messages/watch-event.ts'
 import { leaseMs } from '../../model/tree/session-record.ts'
 import { later, ZERO, type Zxid } from '../../model/zxid.ts'
 import type { AttachOptions, Channel } from '../channel/channel.ts'
@@ -21,11 +22,13 @@ import type { ResolvedOptions } from '../values/client-options.ts'
 import { FeedGate } from './feed-gate.ts'
 import { LiveAttachment } from './live-attachment.ts'
 import { type PendingCall, PendingCalls } from './pending-calls.ts'
+import type { Positions } from './positions.ts'
 import { isFinal, whyEnded } from './session-end.ts'
 import type { ClientState, SessionInfo, SessionListener } from './session-types.ts'
 
 /** The callbacks into the session. */
 interface ReconnectorDependencies {
+  readonly positions: Pick<Positions, 'saw' | 'attaching' | 'replaced'>
   listener(): SessionListener | undefined
   retryLater(attempt: number, callback: () => void): () => void
   changed(state: ClientState): void
@@ -189,8 +192,7 @@ export class Reconnector {
           this.pending.failed(cxid, code, outcome)
           this.flush()
         },
-        event: event =>
-          event.path === STORED_PATH ? this.#session.stored(event.zxid!) : this.#session.listener()?.event(event),
+        event: event => this.#onEvent(event),
         serving: serving => this.#onServing(serving),
         closing: () => this.#session.close(),
         draining: () => {
@@ -228,6 +230,7 @@ export class Reconnector {
     if (!this.closing) {
       for (const request of this.#session.listener()?.restoreRequests(this.lastZxidSeen) ?? []) this.#restore(request)
     }
+    this.#session.positions.attaching()
     this.flush()
     if (this.#isOver) return
     this.#session.held(() => attachment.heldUntil(identity.timeoutMs))
@@ -250,6 +253,12 @@ export class Reconnector {
       if (response.kind === 'error') refused(response)
     }
     this.sendInternal({ request, answered, failed: refused, internal: true })
+  }
+
+  #onEvent(event: WatchEvent): void {
+    if (event.path === STORED_PATH) return this.#session.stored(event.zxid!)
+    if (event.zxid !== undefined) this.#session.positions.saw(event.zxid)
+    this.#session.listener()?.event(event)
   }
 
   #onServing(serving: boolean): void {
@@ -298,6 +307,7 @@ export class Reconnector {
 
   #onReplaced(): void {
     if (this.#isOver) return
+    this.#session.positions.replaced()
     this.seenAtFormerReplica = later(this.seenAtFormerReplica, this.lastZxidSeen)
     this.lastZxidSeen = ZERO
     this.#attempt = 0

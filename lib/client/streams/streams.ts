@@ -13,6 +13,7 @@ import type { AddWatchMode } from '../../model/messages/request.ts'
 import { type Zxid, zxidToBigint } from '../../model/zxid.ts'
 import { refuseUnknown } from '../../platform/ignored-options.ts'
 import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.ts'
+import type { Positions } from '../session/positions.ts'
 import type { Session } from '../session/session.ts'
 import type { Chroot } from '../values/chroot.ts'
 import { badArguments, readNames } from '../values/client-options.ts'
@@ -146,8 +147,9 @@ export class Streams {
 
   /** Starts the channel's own feed, or else a watch-based one. Returns a function that stops it. */
   follow(path: string, options: FollowOptions, receiver: SubtreeFeedReceiver): () => void {
-    const { channel, credentials } = this.#session
-    if (channel.followSubtree !== undefined) return channel.followSubtree(path, { ...options, credentials }, receiver)
+    const { channel, credentials, positions } = this.#session
+    if (channel.followSubtree !== undefined)
+      return channel.followSubtree(path, { ...options, credentials }, seenBy(positions, receiver))
     const feed = new WatchedFeed(this.#session, this.#watches, path, options, receiver)
     return () => feed.stop()
   }
@@ -295,6 +297,22 @@ export class Streams {
   /** Rate-limits resubscriptions, and gives `firstValueFrom` the error that ended the session. */
   #exposed<V>(name: string, source: Observable<V>): Observable<V> {
     return awaitable(this.#resubscriptions.paced(name, source), () => this.#session.end)
+  }
+}
+
+/** A feed of the channel passes the session by, so it raises the client's position by itself. */
+function seenBy(positions: Positions, receiver: SubtreeFeedReceiver): SubtreeFeedReceiver {
+  return {
+    snapshot(zxid, ...rest) {
+      positions.saw(zxid)
+      receiver.snapshot(zxid, ...rest)
+    },
+    transactions(list) {
+      positions.saw(list.at(-1)!.zxid)
+      receiver.transactions(list)
+    },
+    stale: stale => receiver.stale(stale),
+    ended: error => receiver.ended(error),
   }
 }
 

@@ -47,6 +47,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   #cuts: SubtreeCuts | undefined
   /** How many events of `#cuts` the receiver's state reflects. */
   #delivered = NOTHING_DELIVERED
+  /** A state that reflects fewer events of `#cuts` is stale. */
+  #liveFrom = 0
   #isStale = false
   /** Of the state that the receiver has. */
   #epoch: number | undefined
@@ -96,6 +98,14 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     return () => this.#cuts !== cuts || this.#delivered >= events
   }
 
+  markMirror(): (() => boolean) | undefined {
+    const cuts = this.#cuts
+    if (cuts === undefined || this.#delivered >= cuts.events || this.#options.presentOnly !== true) return undefined
+    if (this.#znodes !== undefined && !this.#isStale) return this.mark()
+    this.#liveFrom = cuts.events
+    return undefined
+  }
+
   /** A no-op: the gate has already passed the event to `noticed`. */
   event(): void {}
 
@@ -107,6 +117,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     })
     this.#cuts = cuts
     this.#delivered = NOTHING_DELIVERED
+    this.#liveFrom = 0
     const { since = ZERO, recursive = true } = this.#options
     if (isAfter(since, this.#session.lastZxidSeen)) this.#read(cuts, { kind: 'sync', path: '/' }, ignore)
     if (this.#epoch !== undefined && this.#options.presentOnly !== true) this.#readLosses(cuts, this.#epoch)
@@ -176,6 +187,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
       if (typeof answer === 'string')
         return isOptional ? answered(errorResponse('BAD_ARGUMENTS'), ZERO) : this.#failed(answer)
       const { response, zxid } = answer
+      this.#session.positions.saw(zxid)
       if (this.#options.presentOnly && isRefused(this.#root, request, response)) this.#hidden(zxid)
       if (this.#cuts !== cuts) return
       if (this.#options.presentOnly && request.kind === 'getData' && request.path === this.#root)
@@ -207,7 +219,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     const changes = apply(this.#znodes, read, this.#delivered === NOTHING_DELIVERED)
     this.#delivered = events
     this.#retry.succeeded()
-    const isStale = !isExact || !this.#session.current
+    const isStale = !isExact || !this.#session.current || events < this.#liveFrom
     if (isStale) this.#stale(true)
     if (this.#cuts === undefined) return
     const begins = this.#hasLoss || (isFirst && since === undefined)

@@ -99,6 +99,7 @@ export class LocalChannels {
       followSubtree: (path, options, receiver) =>
         this.#dependencies.followSubtree(path, options, receiver, this.#identitiesWith(caller(), options.credentials)),
       readReplica: request => this.#dependencies.readReplica(request, caller().identities),
+      nextProgress: this.#dependencies.nextProgress,
       history: this.#dependencies.znodeHistory?.of(caller().identities),
     }
   }

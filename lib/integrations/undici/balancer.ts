@@ -57,8 +57,8 @@ export class Balancer {
     })
   }
 
-  send(given: Dispatcher.DispatchOptions, handler: Handler, key?: string): void {
-    const options = withLastingHeaders(given)
+  /** Each attempt reads the headers, so they must not be an iterator. */
+  send(options: Dispatcher.DispatchOptions, handler: Handler, key?: string): void {
     if (key !== undefined) return this.#attemptOwner(options, handler, shareOf(key), this.#clock.now() + this.#waitMs)
     if (this.#pools.size > 0 || this.#ended !== undefined) return this.#attempt(options, handler, new Set())
     this.#awaitChange(options, this.#waitMs, () => this.#pools.size > 0).then(
@@ -157,11 +157,4 @@ export class Balancer {
   #error(code: 'CLOSED' | 'NO_MEMBER', what: string, cause?: Error): ZooKeeperError {
     return new ZooKeeperError(code, `the group ${this.#path} ${what}`, { path: this.#path, cause })
   }
-}
-
-/** undici takes the headers also from an iterator, which the first attempt would use up. */
-function withLastingHeaders(options: Dispatcher.DispatchOptions): Dispatcher.DispatchOptions {
-  const headers = options.headers as Partial<IterableIterator<string[]>> | null | undefined
-  if (typeof headers?.next !== 'function') return options
-  return { ...options, headers: [...(headers as Iterable<string[]>)].flat() }
 }

@@ -2,10 +2,12 @@
 import { Dispatcher, getGlobalDispatcher, Pool } from 'undici'
 import type { Client } from '../../client/client.ts'
 import { internalsOf } from '../../client/session/client-internals.ts'
+import { POSITION_HEADER } from '../../client/session/reach.ts'
 import { badArguments } from '../../client/values/client-options.ts'
 import { reasonIn } from '../../model/errors.ts'
 import { TIMER_MS_MAX } from '../../model/timing.ts'
 import { nameOf } from '../../model/tree/path.ts'
+import { formatZxid } from '../../model/zxid.ts'
 import { type Checks, checkOptions, defined, isRecord, must, wholeNumber } from '../../platform/option-checks.ts'
 import { checkService, owners$ } from '../../recipes/bus/owners.ts'
 import { Group } from '../../recipes/groups/group.ts'
@@ -71,6 +73,8 @@ const checks: Checks<GroupDispatcherOptions> = {
  * - An answer with an error status goes to the caller. To repeat idempotent requests, compose the dispatcher with
  *   undici's `interceptors.retry()`.
  * - While the ensemble has no quorum, the last list of members stays in use.
+ * - Each request for the group has the client's position in the header `vivarium-position`. With `positionHandler` of
+ *   `vivarium/http`, the member then sees all that this client had written or read.
  *
  * @example
  * const orders = new GroupDispatcher(zk, '/services/orders')
@@ -109,15 +113,17 @@ export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
       dispatch: (request, handler) => {
         if (!this.isForGroup(request)) return others.dispatch(request, handler)
         let key: string | undefined
+        let headers: Dispatcher.DispatchOptions['headers']
         try {
           key = owner?.key(request)
           if (key !== undefined && typeof key !== 'string')
             throw badArguments('GroupDispatcher: a key must be a string')
+          headers = withPosition(request.headers, formatZxid(internals.positions.own))
         } catch (error) {
           fail(handler, error as Error)
           return true
         }
-        this.balancer.send(request, handler, key)
+        this.balancer.send({ ...request, headers }, handler, key)
         return true
       },
     })
@@ -172,6 +178,23 @@ export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
   private isForGroup({ origin }: Dispatcher.DispatchOptions): boolean {
     return origin === undefined || origin === this.origin || parseOrigin(String(origin))?.origin === this.origin
   }
+}
+
+/**
+ * undici takes headers as an object, as a flat list of names and values, or as an iterable of pairs. It refuses any
+ * other form later. A position among them is replaced: a gateway may have copied it from a public request.
+ */
+function withPosition(headers: Dispatcher.DispatchOptions['headers'], position: string): string[] {
+  const pairs = pairsOf(headers).filter(([name]) => String(name).toLowerCase() !== POSITION_HEADER)
+  return [...pairs.flat(), POSITION_HEADER, position] as string[]
+}
+
+function pairsOf(headers: unknown): unknown[][] {
+  if (headers === undefined || headers === null) return []
+  if (typeof headers !== 'object') throw badArguments('GroupDispatcher: headers must be an object or a list')
+  if (!Array.isArray(headers))
+    return Symbol.iterator in headers ? [...(headers as Iterable<[]>)] : Object.entries(headers)
+  return headers.flatMap((_, at) => (at % 2 === 0 ? [headers.slice(at, at + 2)] : []))
 }
 
 /** Tries the options at once. A pool that refused them later would throw in the stream of members. */

@@ -11,7 +11,7 @@ import type { SpanOutcome } from '../../model/messages/span-events.ts'
 export type CallOperation =
   | ('create' | 'set' | 'update' | 'delete' | 'multi' | 'transact' | 'setAcl' | 'restoreAt' | 'reconfigure')
   | ('get' | 'exists' | 'getChildren' | 'getEphemerals' | 'countDescendants' | 'multiRead' | 'getAcl' | 'walk')
-  | ('sync' | 'mirror' | 'memberList' | 'history' | 'getAt' | 'diff' | 'whoAmI' | 'addAuth')
+  | ('sync' | 'reach' | 'mirror' | 'memberList' | 'history' | 'getAt' | 'diff' | 'whoAmI' | 'addAuth')
 
 /** The error of a failed span. The original may quote a value, so only its code is kept. */
 export interface SpanError extends Error {

@@ -2,11 +2,13 @@
  * The connection with one instance of a bus, with a bounded queue.
  * - Frames arrive in order until the link ends. Only the last ones may be lost.
  * - Up to 64 MiB of values wait while the other side responds. Once it has stalled, values stop at 7 MiB.
+ * - Before a value, it states the position of this client if that has changed.
  * - Silence is counted in checks, so a stall of this process is one check, however long it is.
  */
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.ts'
 import { FRAME_HEADER_BYTES, FrameQueue } from './frame-queue.ts'
-import { PING } from './frames.ts'
+import { encodePosition, followsWrites, PING } from './frames.ts'
 
 const MIB = 1024 * 1024
 const HIGH_WATER_BYTES = MIB
@@ -30,6 +32,9 @@ export class Link {
   isCongested = false
   /** The checks in a row at which nothing had arrived. */
   quietChecks = 0
+  readonly #position: () => Zxid
+  #stated = ZERO
+  #pauses = 0
   #queue = new FrameQueue()
   #hasHeard = true
   #hasSent = false
@@ -41,10 +46,11 @@ export class Link {
   readonly #onAnswer = new Map<number, () => void>()
   readonly #onStall = new Set<() => void>()
 
-  constructor(id: string, connection: Connection, rank: number) {
+  constructor(id: string, connection: Connection, rank: number, position: () => Zxid) {
     this.id = id
     this.connection = connection
     this.rank = rank
+    this.#position = position
     this.isOwn = connection instanceof Loopback
   }
 
@@ -87,6 +93,15 @@ export class Link {
         resolve()
       })
     })
+  }
+
+  /** No frame arrives until each call has had its `resume`. */
+  pause(): void {
+    if (this.#pauses++ === 0) this.connection.pause()
+  }
+
+  resume(): void {
+    if (--this.#pauses === 0) this.connection.resume()
   }
 
   heard(): void {
@@ -133,11 +148,19 @@ export class Link {
 
   #sendWithin(bytesMax: number, frame: Uint8Array): boolean {
     if (this.queuedBytes + FRAME_HEADER_BYTES + frame.length > bytesMax) return false
+    if (followsWrites(frame)) this.#statePosition()
     this.#enqueue(frame)
     this.#hasSent = true
     this.#workSincePing += 1 + (frame.length >> 10)
     if (this.#workSincePing >= WORK_PER_PING) this.#ping()
     return true
+  }
+
+  #statePosition(): void {
+    const position = this.#position()
+    if (sameZxid(position, this.#stated)) return
+    this.#stated = position
+    this.#enqueue(encodePosition(position))
   }
 
   #enqueue(frame: Uint8Array): void {

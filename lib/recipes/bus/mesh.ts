@@ -31,13 +31,14 @@ import type { AnyClient } from '../lease/znodes.ts'
 import { BusKey } from './bus-key.ts'
 import { instancesPath, type Listing, listings$, memberName, randomHex } from './bus-znodes.ts'
 import { answersPing, decodeFrame, encodeFrame, type Frame, Type } from './frames.ts'
+import { HeldFrames } from './held-frames.ts'
 import { Link, Loopback } from './link.ts'
 import { TimeSlices } from './time-slices.ts'
 
 /** A user of the links. None of its methods may throw. */
 export interface Protocol {
-  /** Gets the frames of all protocols. */
-  frame(link: Link, frame: Frame): void
+  /** Gets the frames of all protocols. @param isLate the wait for the position of the sender has timed out */
+  frame(link: Link, frame: Frame, isLate: boolean): void
   linked?(link: Link): void
   /** Whether `opened` need not wait for more frames of this link. */
   isReady?(link: Link): boolean
@@ -103,6 +104,7 @@ export class Mesh {
   readonly #ending = new AbortController()
   readonly #subscriptions = new Subscription()
   readonly #slices: TimeSlices
+  readonly #held: HeldFrames
   #network!: BusNetwork
   #endpoint: BusEndpoint | undefined
   #membership: Membership<unknown> | undefined
@@ -120,7 +122,13 @@ export class Mesh {
     this.meter = busMeterOf(this.#internals)
     this.meter.open.add(this)
     this.id = randomHex(this.#internals.random, ID_LENGTH)
-    this.#slices = new TimeSlices(this.#internals.clock, this.afterLoop, (link, bytes) => this.#receive(link, bytes))
+    this.#slices = new TimeSlices(this.#internals.clock, this.afterLoop, (link, bytes) => this.#arrive(link, bytes))
+    this.#held = new HeldFrames({
+      positions: this.#internals.positions,
+      handle: (link, bytes, isLate) => this.#receive(link, bytes, isLate),
+      admits: bytes => this.#slices.admits(bytes),
+      afterLoop: this.afterLoop,
+    })
     this.opened = this.#open(options).catch(error => {
       // A step that the end of the mesh cuts short says only ABORTED.
       this.signal.throwIfAborted()
@@ -261,6 +269,7 @@ export class Mesh {
     this.#cancelCheck?.()
     this.meter.open.delete(this)
     this.#ending.abort(reason)
+    this.#held.end()
     this.#subscriptions.unsubscribe()
     for (const { connecting } of this.#instances.values()) connecting?.abort()
     for (const protocol of this.#protocols) protocol.ended?.(reason)
@@ -381,8 +390,13 @@ export class Mesh {
         const frame = decodeFrame(bytes)
         if (frame?.type !== Type.HELLO || this.signal.aborted) return connection.destroy()
         cancel()
-        link = new Link(frame.name, connection, frame.name < this.id ? frame.number : number)
-        this.#link(link)
+        link = new Link(
+          frame.name,
+          connection,
+          frame.name < this.id ? frame.number : number,
+          () => this.#internals.positions.own,
+        )
+        this.#held.inOrder(link.id, () => this.#link(link!))
       },
       receiving: () => isCurrent() && this.#heard(link!),
       drained: () => {
@@ -393,14 +407,17 @@ export class Mesh {
       closed: () => {
         cancel()
         closed?.()
-        if (!isCurrent()) return
-        this.#unlink(link!, false)
-        if (link!.isOwn) this.#handshake(new Loopback(this.afterLoop))
-        else if (this.#instances.has(link!.id)) this.#connect(link!.id, REDIAL_FIRST_MS)
-        else this.#missed()
+        if (link !== undefined) this.#held.inOrder(link.id, () => isCurrent() && this.#broke(link!))
       },
     })
     connection.send([encodeFrame(Type.HELLO, number, this.id)])
+  }
+
+  #broke(link: Link): void {
+    this.#unlink(link, false)
+    if (link.isOwn) this.#handshake(new Loopback(this.afterLoop))
+    else if (this.#instances.has(link.id)) this.#connect(link.id, REDIAL_FIRST_MS)
+    else this.#missed()
   }
 
   #link(link: Link): void {
@@ -429,15 +446,19 @@ export class Mesh {
     void pause(this.#internals.clock, MISSED_MS, this.signal).then(() => this.#unlistedByes.delete(id))
   }
 
+  #arrive(link: Link, bytes: Uint8Array): void {
+    if (this.#links.get(link.id) === link) this.#heard(link)
+    this.#held.take(link, bytes)
+  }
+
   /** A frame that has waited for its turn may outlive its link. */
-  #receive(link: Link, bytes: Uint8Array): void {
+  #receive(link: Link, bytes: Uint8Array, isLate: boolean): void {
     if (this.#links.get(link.id) !== link) return
     const frame = decodeFrame(bytes)
     if (frame === undefined) return link.connection.destroy()
-    this.#heard(link)
     if (answersPing(frame)) link.pingAnswered()
     if (frame.type === Type.BYE) this.#unlink(link, true)
-    else for (const protocol of this.#protocols) protocol.frame(link, frame)
+    else for (const protocol of this.#protocols) protocol.frame(link, frame, isLate)
     this.#onProgress?.(frame.type === Type.SUBSCRIBE ? link : undefined)
   }
 }

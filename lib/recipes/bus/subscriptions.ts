@@ -62,8 +62,11 @@ interface Sender {
   untold: Iterator<Subject<unknown>> | undefined
 }
 
-/** A subject starts without a sender that has confirmed nothing in this many checks. */
-const [LATE_CHECKS, CHECK_MS] = [4, 250]
+/**
+ * A subject starts without a sender that has confirmed nothing in this many checks. Either side may hold the link for
+ * a second (held-frames.ts), which must not cause a gap.
+ */
+const [LATE_CHECKS, CHECK_MS] = [6, 250]
 /** The gap of a broken link waits this long. If its instance has crashed and leaves by then, one gap reports both. */
 const BROKEN_MS = 2000
 const EARLY_BYTES_MAX = 64 * 1024 * 1024

@@ -28,12 +28,13 @@ export class TimeSlices {
 
   /** Handles a frame, now or in a later turn. */
   take(link: Link, bytes: Uint8Array): void {
-    if (this.#admits(bytes)) return this.#handle(link, bytes)
-    link.connection.pause()
+    if (this.admits(bytes)) return this.#handle(link, bytes)
+    link.pause()
     this.#held.push([link, new Uint8Array(bytes)])
   }
 
-  #admits(bytes: Uint8Array): boolean {
+  /** Whether this turn has time for the frame. If so, the caller must handle it. */
+  admits(bytes: Uint8Array): boolean {
     this.#work += 1 + (bytes.length >> 10)
     if (this.#work < WORK_PER_READING) return true
     const now = this.#clock.now()
@@ -50,10 +51,10 @@ export class TimeSlices {
   }
 
   readonly #release = (): void => {
-    while (this.#held.length > 0 && this.#admits(this.#held[0]![1])) {
+    while (this.#held.length > 0 && this.admits(this.#held[0]![1])) {
       const [link, bytes] = this.#held.shift()!
       this.#handle(link, bytes)
-      link.connection.resume()
+      link.resume()
     }
   }
 }

@@ -119,6 +119,24 @@ describe('a bus of release 0.4', () => {
     ])
   })
 
+  it('is extended by the position of the sender, which it states when that has changed', async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1, { codec: text })
+    const opening = ['03 000000000007 0004 news', '06 000000000000 0000']
+    const { got, positions, send } = await earlierInstance(ensemble, '/bus', { opening })
+    const bus = await Bus.open(zk, '/bus')
+    const stated: string[] = []
+    for (const path of ['/a', '/b']) {
+      await zk.create(path, '')
+      const { czxid } = (await zk.exists(path))!
+      stated.push(`940000000000000000${czxid.toString(16).padStart(16, '0')}`)
+      await Promise.all([bus.publish('news', 'one'), bus.publish('news', 'two')])
+    }
+    await send()
+    expect(positions).to.deep.equal(stated)
+    expect(got.filter(line => line.startsWith('87'))).to.have.length(4)
+  })
+
   it('is extended by a ping of two frames', () => {
     const frames = PING.map(frame => Buffer.from(frame).toString('hex'))
     expect(frames).to.deep.equal(['0900000000000000012f', '0e000000000000000470696e67'])

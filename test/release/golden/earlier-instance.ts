@@ -27,11 +27,14 @@ export async function earlierInstance(ensemble: Ensemble, path: string, { openin
   await zk.create(`${path}/key`, KEY, { parents: true })
   await zk.create(`${path}/instances/${ID}@1`, '{"data":"web-1:4711"}', { parents: true })
   const got: string[] = []
+  /** The frames POSITION in hexadecimal digits. Releases before 0.15 ignore them. */
+  const positions: string[] = []
   let connection: Connection
   const write = (lines: readonly string[]): void => {
     for (const line of lines) connection.send([frameOf(line)])
   }
   const frame = (bytes: Uint8Array): void => {
+    if (bytes[0] === 0x94) return void positions.push(Buffer.from(bytes).toString('hex'))
     const received = lineOf(Buffer.from(bytes))
     // A ping is two frames, of which release 0.4 answers one.
     if (received === '09 000000000000 0001 /') return write(['0b 000000000000 0000'])
@@ -50,5 +53,5 @@ export async function earlierInstance(ensemble: Ensemble, path: string, { openin
     write(lines)
     return ensemble.advance(500)
   }
-  return { got, send }
+  return { got, positions, send }
 }

@@ -5,7 +5,9 @@ import type { ClientOptions } from '../../../lib/client/values/client-options.ts
 import type { PeerId } from '../../../lib/model/ids.ts'
 import type { Identities } from '../../../lib/model/tree/acl.ts'
 import { digestOf } from '../../../lib/platform/auth/digest.ts'
+import { attachBusNetwork } from '../../../lib/platform/transport/bus-network.ts'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.ts'
+import { virtualBusNetwork } from '../../../lib/testing/virtual/virtual-bus-network.ts'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.ts'
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.ts'
 import type { HostScenario } from '../host/host-scenario.ts'
@@ -13,6 +15,9 @@ import { PEOPLE } from '../host/occasional-calls.ts'
 import type { Service, Site } from '../host/site.ts'
 import { CLIENT_ADDRESS, ClientMachine, type Way } from './client-machine.ts'
 import { sasl } from './client-ports.ts'
+
+/** The machine of each bus. No fault of a member cuts it off. */
+const OUTSIDE = 200 as PeerId
 
 export class WireSite implements Site {
   readonly name: string
@@ -33,6 +38,7 @@ export class WireSite implements Site {
   ) {
     this.name = name
     this.process = new VirtualProcess(ensemble.timeline, { rate: 1 + random.between(-drift, drift), sleeps: true })
+    attachBusNetwork(this.process.clock, virtualBusNetwork(ensemble.network, OUTSIDE, this.process))
     this.machine = new ClientMachine({
       name,
       ensemble,

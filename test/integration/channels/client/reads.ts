@@ -73,4 +73,17 @@ export const readsSuite = suite('Client, reads', ({ bench, it, beforeEach }) => 
       expect((await zk.get('/t', options)).value).to.equal(`${n}`)
     }
   })
+
+  it('position, reach: C33: reads and mirrors have the write of another process', async () => {
+    await using mirror = await zk.mirror('/t')
+    for (const n of upTo(30)) {
+      await other.set('/t/a', `${n}`)
+      await zk.reach(other.position())
+      expect([mirror.get('a'), (await zk.get('/t/a')).value]).to.deep.equal([`${n}`, `${n}`])
+    }
+    await zk.reach('0xffffffffffffffff')
+    expect(zk.position()).to.not.equal('0xffffffffffffffff')
+    for (const text of ['', '12', '0x', `0x${'1'.repeat(17)}`, 7n, undefined])
+      await refused(zk.reach(text as string), 'BAD_ARGUMENTS')
+  })
 })
