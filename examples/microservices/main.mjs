@@ -1,4 +1,5 @@
 // Starts the three services on this machine, with their store and their secret in ./data/shop. Ctrl-C stops them.
+// With --disks, each member also keeps the data in a directory of its own.
 import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -16,7 +17,8 @@ const client = { VIVARIUM_STORE: '', VIVARIUM_CONNECT: store }
 const services = { gateway: member, orders: { ...member, PORT: '0' }, worker: { ...client, PORT: '0' } }
 
 const children = Object.entries(services).map(([name, own]) => {
-  const env = { ...process.env, ...shared, ...own, VIVARIUM_SERVICE: name }
+  const disk = process.argv.includes('--disks') && own.VIVARIUM_STORE && { VIVARIUM_DATA_DIR: `data/shop/${name}` }
+  const env = { ...process.env, ...shared, ...own, ...disk, VIVARIUM_SERVICE: name }
   return fork(new URL(`${name}.mjs`, import.meta.url), { env }).on('exit', code => stop(code ?? 1))
 })
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stop(0))

@@ -1,3 +1,4 @@
+// @ts-check
 // Checks each order, gives it an id, and queues it for a worker.
 import { settings } from 'vivarium'
 import { Bus, IdAllocator, Queue } from 'vivarium/recipes'
@@ -7,6 +8,7 @@ import { listen, zk } from './service.mjs'
 const config = await settings(zk, '/config/orders', { defaults: { quantityMax: 10 }, wait: true, timeout: 120_000 })
 const ids = new IdAllocator(zk, '/ids/orders')
 const shipments = new Queue(zk, '/queues/shipments')
+/** @type {import('./shop.js').ShopBus} */
 const bus = await Bus.open(zk, '/bus')
 
 await bus.serve('orders', async (customer, quantity) => {

@@ -1,4 +1,4 @@
-/** Compiles the programs of Shared state and Codecs as strict TypeScript against the built package, and runs them. */
+/** Compiles the programs of Shared state, Codecs and the bus as strict TypeScript against the built package, and runs them. */
 import { execFile } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import { textOf } from '../page-list.ts'
 
 const run = promisify(execFile)
 const PROGRAM = /```ts\n(.*?)```\n(?:\n```text\n(.*?)```)?/gs
-const pages = textOf('docs/guide/shared-state.md') + textOf('docs/guide/codecs.md')
+const pages = ['shared-state', 'codecs', 'bus'].map(name => textOf(`docs/guide/${name}.md`)).join('')
 const programs = [...pages.matchAll(PROGRAM)].map(([, text, output]) => ({
   text,
   output,
@@ -39,7 +39,7 @@ describe('docs/guide/shared-state.md', function () {
   })
 
   it('needs no cast, and prints what it shows', async () => {
-    expect(programs).to.have.length(6)
+    expect(programs).to.have.length(7)
     for (const [at, { text, output }] of programs.entries()) {
       expect(text).not.to.match(/(?<!\*) as |\bany\b|[\w)\]]!/)
       if (output === undefined) continue

@@ -51,3 +51,20 @@ describe('a gateway, an order service and a worker', function () {
     expect(await python.ended).to.deep.equal({ code: 0, signal: null })
   })
 })
+
+describe('the same services on disks', function () {
+  this.timeout(120_000)
+  this.bail(true)
+  const folder = testFolder()
+  let processes: Processes
+  let shop: Shop
+
+  before(async () => {
+    processes = new Processes(folder, true)
+    shop = new Shop(processes)
+    await Promise.all([processes.scale('worker', 1), processes.scale('gateway', 2), processes.scale('orders', 2)])
+  })
+  after(() => processes.close())
+
+  for (const [name, act] of steps) it(name, () => act(shop, processes))
+})

@@ -14,18 +14,22 @@ export const EXAMPLE = join(root, 'examples/microservices')
 interface Instance {
   readonly program: RunningProgram
   readonly url: string
+  readonly disk: NodeJS.ProcessEnv
   readonly requests: Promise<unknown>[]
 }
 
 export class Processes implements Platform {
   readonly #folder: string
+  readonly #hasDisks: boolean
   readonly #programs: RunningProgram[] = []
   readonly #lines: string[] = []
   /** The oldest comes first. */
   readonly #inService: Record<Service, Instance[]> = { gateway: [], orders: [], worker: [] }
   #requests = 0
 
-  constructor(folder: string) {
+  /** @param hasDisks each member gets a data directory, and the successor of a killed one takes that over */
+  constructor(folder: string, hasDisks = false) {
+    this.#hasDisks = hasDisks
     this.#folder = folder
     writeFileSync(join(folder, 'secret'), randomBytes(32).toString('base64'), { mode: 0o600 })
   }
@@ -58,8 +62,9 @@ export class Processes implements Platform {
   }
 
   async kill(service: Service): Promise<void> {
-    await this.#inService[service].shift()!.program.kill()
-    await this.#start(service)
+    const { program, disk } = this.#inService[service].shift()!
+    await program.kill()
+    await this.#start(service, {}, disk)
   }
 
   async vivarium(service: Service, ...words: string[]): Promise<string> {
@@ -84,13 +89,18 @@ export class Processes implements Platform {
     return Promise.all(this.#programs.map(program => program.kill()))
   }
 
-  async #start(service: Service, variables: NodeJS.ProcessEnv = {}): Promise<void> {
+  async #start(service: Service, variables: NodeJS.ProcessEnv = {}, disk = this.#newDisk(service)): Promise<void> {
     const command = [process.execPath, join(EXAMPLE, `${service}.mjs`)]
-    const program = this.run(service, command, { ...this.#variablesOf(service), ...variables })
+    const program = this.run(service, command, { ...this.#variablesOf(service), ...disk, ...variables })
     const url = (await program.line(/listens at (http\S+)/))[1]!
     await eventually(async () => expect(await (await fetch(`${url}/readyz`)).json()).to.include({ ok: true }))
     expect(await (await fetch(`${url}/metrics`)).text()).to.include('vivarium_')
-    this.#inService[service].push({ program, url, requests: [] })
+    this.#inService[service].push({ program, url, disk, requests: [] })
+  }
+
+  #newDisk(service: Service): NodeJS.ProcessEnv {
+    const VIVARIUM_DATA_DIR = join(this.#folder, `${service}-${this.#programs.length}`)
+    return this.#hasDisks && service !== 'worker' ? { VIVARIUM_DATA_DIR } : {}
   }
 
   async #stopOldest(service: Service): Promise<void> {
