@@ -24,6 +24,8 @@ export const clientMembers = {
   setAcl: 'method',
   addAuth: 'method',
   sync: 'method',
+  position: 'method',
+  reach: 'method',
   reconfigure: 'method',
   memberList: 'method',
   memberList$: 'method',

@@ -1,6 +1,7 @@
 /** The trial of each recipe, by the name that `--recipe` takes. */
 import { SeededRandom } from '../../../../lib/testing/seeded-random.ts'
 import type { Timeline } from '../../../../lib/testing/virtual/timeline.ts'
+import { busOrderTrial } from '../../messages/bus-order-trial.ts'
 import { Store, type StoreDependencies } from '../store.ts'
 import { barrierTrial } from './barrier-trial.ts'
 import { busOwnersTrial } from './bus-owners-trial.ts'
@@ -64,6 +65,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'triggered-schedule': triggeredScheduleTrial,
   'awaited-run': awaitedRunTrial,
   'job-stops': jobStopsTrial,
+  'bus-order': busOrderTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
@@ -72,6 +74,7 @@ export const trials = { ...drawnTrials, ...separateTrials }
  * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
  * the trials beside it rely. `lead-stream` has the znodes of `lead`, and would change what recorded seeds stand for.
  * So would `live-schedule`, `queue-keys`, `triggered-schedule`, `awaited-run` and `job-stops`.
+ * `bus-order` knows no restore that loses writes.
  */
 export const fleetTrials = Object.keys(trials).filter(
   name =>
@@ -84,6 +87,7 @@ export const fleetTrials = Object.keys(trials).filter(
       'triggered-schedule',
       'awaited-run',
       'job-stops',
+      'bus-order',
     ].includes(name),
 )
 
