@@ -64,6 +64,11 @@ export class SystemMemoryGauge implements MemoryGauge {
     }
   }
 
+  /** The bytes of this thread's buffers, with those that are garbage. */
+  buffers(): number {
+    return getHeapStatistics().external_memory
+  }
+
   /** A session inside the thread needs no flag, and opens no port. */
   async collect(): Promise<void> {
     const { Session } = await import('node:inspector/promises')

@@ -8,6 +8,7 @@ import { decodeSession, decodeZnode, encodeSession, encodeZnode, SharedParts } f
 import type { SessionId } from '../model/ids.ts'
 import type { SessionRecord } from '../model/tree/session-record.ts'
 import type { Znode } from '../model/tree/znode.ts'
+import { withLimitedGarbage } from '../platform/memory/garbage-limit.ts'
 
 /**
  * The chunks of a snapshot, each of at most 256 KiB unless one entry is larger.
@@ -21,7 +22,14 @@ export function chunksOf(
 }
 
 /** As `chunksOf`, for znodes that come in the order of their paths. It holds one chunk at a time. */
-export async function* chunksOfSorted(
+export function chunksOfSorted(
+  nodes: Iterable<readonly [path: string, znode: Znode]>,
+  sessions: readonly SessionRecord[],
+): AsyncGenerator<Uint8Array, void, undefined> {
+  return withLimitedGarbage(encodedChunks(nodes, sessions))
+}
+
+async function* encodedChunks(
   nodes: Iterable<readonly [path: string, znode: Znode]>,
   sessions: readonly SessionRecord[],
 ): AsyncGenerator<Uint8Array, void, undefined> {

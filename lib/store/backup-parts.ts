@@ -4,6 +4,7 @@
  */
 import { deflateRawSync, inflateRawSync, type ZlibOptions } from 'node:zlib'
 import { hasCode } from '../model/errors.ts'
+import { withLimitedGarbage } from '../platform/memory/garbage-limit.ts'
 
 const BLOCK_BYTES = 128 * 1024
 const LENGTH_BYTES = 4
@@ -25,7 +26,23 @@ export async function concatenated(chunks: Chunks): Promise<Buffer> {
   return Buffer.concat(all)
 }
 
-export async function* fromParts(parts: Chunks): AsyncGenerator<Buffer> {
+/** As `concatenated`. Resolves with undefined as soon as there are more bytes. */
+export async function concatenatedUpTo(chunks: Chunks, bytesMax: number): Promise<Buffer | undefined> {
+  const all: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of chunks) {
+    bytes += chunk.length
+    if (bytes > bytesMax) return undefined
+    all.push(chunk)
+  }
+  return Buffer.concat(all)
+}
+
+export function fromParts(parts: Chunks): AsyncGenerator<Buffer> {
+  return withLimitedGarbage(inflated(parts))
+}
+
+async function* inflated(parts: Chunks): AsyncGenerator<Buffer> {
   let rest = Buffer.alloc(0)
   for await (const part of parts) {
     rest = Buffer.concat([rest, part])
@@ -65,7 +82,7 @@ export async function* withAppendix(bytes: Uint8Array, appendix: Uint8Array): As
 
 /** @param appendix is read after the last of `chunks` */
 export async function* compress(chunks: Chunks, appendix?: Chunks): AsyncGenerator<Buffer> {
-  for await (const block of cut(chunks, BLOCK_BYTES)) {
+  for await (const block of withLimitedGarbage(cut(chunks, BLOCK_BYTES))) {
     const compressed = deflated(block, (input, options) => deflateRawSync(input, { level: 1, ...options }))
     yield lengthBytes(compressed.length)
     yield compressed
@@ -86,10 +103,8 @@ export function deflated(input: Uint8Array, deflate: (input: Uint8Array, options
   const chunkSize = Math.max(Buffer.poolSize >>> 1, input.length + (input.length >>> 3) + 64)
   const output = deflate(input, { windowBits, memLevel: windowBits - 7, chunkSize })
   const memory = output.buffer as ArrayBuffer
-  if (memory.byteLength !== chunkSize) return output
-  const copy = Buffer.from(output)
-  memory.transfer(0)
-  return copy
+  // A copy would lie in that pool too, so the small blocks of one part could keep many times their size.
+  return memory.byteLength === chunkSize ? Buffer.from(memory.transferToFixedLength(output.length)) : output
 }
 
 function lengthBytes(length: number): Buffer {

@@ -10,7 +10,7 @@ export const PREFIX_BYTES = 8
 const TAG_BYTES = 16
 const NONCE_BYTES = 12
 /** Twice the largest frame between peers, in which every chunk fits. */
-const BODY_BYTES_MAX = 8 * 1024 * 1024
+export const BODY_BYTES_MAX = 8 * 1024 * 1024
 
 export class BackupFrames {
   /** The length of the file so far. */

@@ -59,7 +59,8 @@ export async function* recordsIn(
   }
 }
 
-class Input {
+/** Reads a stream in pieces of given lengths. Each gets a buffer of its own. */
+export class Input {
   readonly #pieces: AsyncIterator<Uint8Array>
   #rest: Uint8Array = new Uint8Array(0)
   #position = 0

@@ -9,6 +9,7 @@ import { causeFields, type HealthCause, warningCause } from '../../model/health-
 import type { Proposal } from '../../model/messages/txn.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { QUICK_HEAP_BYTES_MAX } from '../../platform/memory/garbage-limit.ts'
 import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.ts'
 import { scheduleCheck } from '../../platform/waits.ts'
 import { RESIDENT_REFUSES, ResidentLimit } from './resident-limit.ts'
@@ -33,8 +34,6 @@ const CODE_BYTES = 18 * MIB
 const MARGIN_BYTES = 3 * MIB
 /** A tiny heap has no room for that margin beside the code. */
 const REFUSAL_BYTES_MIN = 20 * MIB
-/** Collecting a larger heap could cost a leader its role, so the collections of V8 must have found it full first. */
-const QUICK_BYTES_MAX = 128 * MIB
 /** The share of the time for collections that can end a warning or a refusal. An idle thread has no others. */
 const TIME_SHARES = { near: 0.001, full: 0.02 }
 const POLL_MS = 1000
@@ -168,7 +167,8 @@ export class MemoryWatch {
     const isDue = (share: number) => this.#measuredAt - endedAt >= Math.max(POLL_MS / 2, tookMs / share)
     if (this.#heapLevel === 'full') return isDue(TIME_SHARES.full)
     if (kept >= refusalBytes(limit)) return true
-    if (used > QUICK_BYTES_MAX) return false
+    // The collections of V8 must have found a large heap full first.
+    if (used > QUICK_HEAP_BYTES_MAX) return false
     if (used >= refusalBytes(limit) && this.#dependencies.znodeCount() > TREE_GROWTH * znodeCount) return true
     return this.#heapLevel === 'near' && isDue(this.#earlyCollections > 0 ? TIME_SHARES.full : TIME_SHARES.near)
   }

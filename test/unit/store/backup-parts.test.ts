@@ -44,6 +44,11 @@ describe('the compression of a backup', () => {
     expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 20].map(kibFor)).to.deep.equal([8, 8, 8, 16, 32, 256, 256])
   })
 
+  it("A50: gives a block memory of its own, so that it keeps no piece of Node's pool", () => {
+    const block = deflated(new Uint8Array(128 * KIB), deflateSync)
+    expect(block.buffer.byteLength).to.equal(block.length)
+  })
+
   it("takes the memory of zlib's output, which would wait for a full garbage collection", () => {
     for (const size of [0, 100, 10 * KIB, Buffer.poolSize / 2, 128 * KIB, 1000 * KIB]) {
       const input = noise(size)
