@@ -9,6 +9,7 @@ import type { GracefulStop } from '../members/graceful-stop.ts'
 import type { MemberHost } from '../members/member-changes.ts'
 import type { MemberOptions } from '../members/member-options.ts'
 import type { ElectionWatch } from '../monitors/election-watch.ts'
+import type { MemoryWatch } from '../monitors/memory-watch.ts'
 import type { RecentEvents } from '../monitors/recent-events.ts'
 import { NO_SIGNS_OF_LOSS } from '../status/quorum-causes.ts'
 import type { SteppedCore } from '../stepped-core.ts'
@@ -34,6 +35,7 @@ export interface FleetHost extends MemberHost {
   readonly monitors: {
     readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'>
     readonly elections: Pick<ElectionWatch, 'discount'>
+    readonly memory: Pick<MemoryWatch, 'resident'>
   }
   readonly znodeHistory: Pick<ZnodeHistoryService, 'image' | 'isForOthers'> | undefined
   readonly memberOptions: Pick<MemberOptions, 'safe' | 'recorded'>
