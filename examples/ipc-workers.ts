@@ -33,18 +33,15 @@ if (directory === undefined || id === undefined) {
   const done = new Latch(zk, '/done', { count: 6 })
   if (id === '1') await jobs.putAll([1, 2, 3, 4, 5, 6])
 
-  const stop = new AbortController()
   const working = jobs.work(
     async ({ value }) => {
       console.log(`job ${value}: ${value ** 2}`)
       await done.countDown({ part: `job-${value}` })
     },
-    { signal: stop.signal },
+    { signal: zk.signal },
   )
   await done.wait()
-  stop.abort()
-  await working
-  await zk.close()
+  await Promise.all([zk.close(), working])
   process.once('disconnect', () => peer.close())
   process.send?.('left')
 }

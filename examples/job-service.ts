@@ -11,8 +11,7 @@ interface Cover {
 }
 
 const zk = await start({ env: {} }) // in memory; a real service calls start()
-const stopping = new AbortController()
-const { signal } = stopping // a real service takes the signal of untilShutdown
+const { signal } = zk // aborts at close(), which lets the running jobs finish
 
 // By this schema, `vivarium settings set` refuses a wrong value before it reaches any instance.
 const schema = z.object({
@@ -59,6 +58,4 @@ const refreshed = firstValueFrom(made)
 await zk.create('/config/jobs', { concurrency: 1, refresh: '* * * * * *' }, { parents: true })
 console.log('refreshed:', await refreshed)
 
-stopping.abort()
-await Promise.all([working, refreshing])
-await zk.close()
+await Promise.all([zk.close(), working, refreshing])

@@ -6,8 +6,6 @@ import { tcp } from 'vivarium/transports/tcp'
 
 const [id = '1', cron = '0 2 * * *', basePort = '2880'] = process.argv.slice(2)
 const port = (member = 0) => Number(basePort) + member
-const stop = new AbortController()
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort())
 
 const peer = await Peer.open({
   id: Number(id),
@@ -17,6 +15,8 @@ const peer = await Peer.open({
 })
 await peer.serving() // waits for the others
 const zk = await peer.client({ onExpiry: 'renew' })
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => peer.close())
+
 const nightly = await Schedule.open(zk, '/schedules/report', cron, { timeZone: 'Europe/Berlin', name: `process ${id}` })
 nightly.state$.subscribe(({ last }) => {
   if (last !== undefined) console.log(`${last.due.toISOString()} ${last.outcome} by ${last.by}`)
@@ -27,6 +27,5 @@ await nightly.run(
     console.log(`writing the report of ${due.toISOString()}`)
     lease.signal.throwIfAborted() // between the steps of a long job
   },
-  { signal: stop.signal },
+  { signal: zk.signal }, // closing the peer lets a running job finish
 )
-await peer.close()

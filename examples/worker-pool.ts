@@ -8,8 +8,6 @@ import { tcp } from 'vivarium/transports/tcp'
 
 const [id = '1', basePort = '2880'] = process.argv.slice(2)
 const port = (member = 0) => Number(basePort) + member
-const stop = new AbortController()
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort())
 
 const peer = await Peer.open({
   id: Number(id),
@@ -19,6 +17,7 @@ const peer = await Peer.open({
 })
 await peer.serving() // waits for the others
 const zk = await peer.client({ codec: json, onExpiry: 'renew', sessionTimeoutMs: 5_000 })
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => peer.close())
 
 await new Partition(zk, '/partitions/shops', 12).run(
   async (lease, shop) => {
@@ -33,6 +32,5 @@ await new Partition(zk, '/partitions/shops', 12).run(
       await pause(500, undefined, { signal: lease.signal })
     }
   },
-  { signal: stop.signal, onShares: shops => console.log(`has ${shops.length} shops: ${shops.join(' ')}`) },
+  { signal: zk.signal, onShares: shops => console.log(`has ${shops.length} shops: ${shops.join(' ')}`) },
 )
-await peer.close()

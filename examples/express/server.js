@@ -37,5 +37,5 @@ const tick = ({ due }) => console.log(`tick ${due.toISOString()}`)
 // The client stays open until the last request and the job have ended.
 await Promise.all([
   untilShutdown(zk, signal => once(app.listen({ port: Number(PORT), host: HOST, signal }), 'close')),
-  untilShutdown(zk, signal => everySecond.run(tick, { signal })),
+  everySecond.run(tick, { signal: zk.signal }),
 ])

@@ -2,7 +2,7 @@
 import Fastify from 'fastify'
 import { settings } from 'vivarium'
 import { fastifyVivarium } from 'vivarium/fastify'
-import { type DueRun, RateLimiter, Schedule, untilShutdown } from 'vivarium/recipes'
+import { type DueRun, RateLimiter, Schedule } from 'vivarium/recipes'
 
 const { PORT = '3000', HOST = '127.0.0.1', ADMIN_TOKEN: token } = process.env
 const app = Fastify({ logger: true, return503OnClosing: false })
@@ -36,4 +36,4 @@ app.get('/search', async (request, reply) => {
 const tick = ({ due }: DueRun) => app.log.info(`tick ${due.toISOString()}`)
 
 await app.listen({ port: Number(PORT), host: HOST })
-await untilShutdown(app.zk, signal => everySecond.run(tick, { signal }))
+await everySecond.run(tick, { signal: app.zk.signal })

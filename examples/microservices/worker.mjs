@@ -1,6 +1,6 @@
 // Ships the queued orders. It is a client without a vote, so workers can come, go and crash in any number.
 import { settings } from 'vivarium'
-import { Queue, untilShutdown } from 'vivarium/recipes'
+import { Queue } from 'vivarium/recipes'
 import { listen, zk } from './service.mjs'
 
 // A readiness probe keeps no work from a worker, so it must not begin with the defaults.
@@ -8,4 +8,4 @@ const config = await settings(zk, '/config/worker', { defaults: { carrier: 'post
 const shipments = new Queue(zk, '/queues/shipments')
 const ship = ({ value }) => console.log(`shipped order ${value.id} by ${config.value.carrier}`)
 
-await Promise.all([listen(), untilShutdown(zk, signal => shipments.work(ship, { signal, concurrency: 4 }))])
+await Promise.all([listen(), shipments.work(ship, { signal: zk.signal, concurrency: 4 })])

@@ -22,8 +22,8 @@ export interface StartedClient<T = any> extends Client<T> {
   readonly peer: OpenedPeer | undefined
   /**
    * Aborts when stopping begins: at `close()`, at a signal of the process, or because the peer has failed. The reason
-   * is an error with the code ABORTED, or the failure. The stop waits 5 s for the running function of each recipe that
-   * has this signal.
+   * is an error with the code ABORTED, or the failure. The stop waits up to 5 s for the running function of each recipe
+   * that has this signal.
    *
    * @example server.listen({ port: 8080, signal: zk.signal })
    */

@@ -13,8 +13,8 @@ export interface VivariumModuleOptions extends Omit<StartOptions, 'stopOnSignal'
   /** With false, this instance checks the decorated methods and runs none, as a script would want. @default true */
   readonly jobs?: boolean | undefined
   /**
-   * How long the shutdown waits for running jobs, in ms. Then it continues with a warning. The `lease.signal` of an item
-   * or a run aborts after four fifths of this time. @default 5000
+   * How long the shutdown waits for running jobs, in ms. Then it continues with a warning. The `lease.signal` of an
+   * item or a run aborts after four fifths of this time. @default 5000
    */
   readonly jobStopTimeoutMs?: number | undefined
 }

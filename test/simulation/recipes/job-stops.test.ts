@@ -1,4 +1,4 @@
-/** The simulation of jobs that are stopped or removed, and a mutant for each of their promises. */
+/** The simulation of jobs that are stopped or removed, and mutants beside those of queue-mutants.ts. */
 import { expect } from 'chai'
 import { importMutant } from '../store-rules/source-mutant.ts'
 import * as entry from './recipe-run.ts'
@@ -13,13 +13,6 @@ type Mutant = readonly [name: string, found: RegExp, file: string, from: string,
 const mutants: readonly Mutant[] = [
   ['a job gets half of its time', /K30.*aborts/, 'work/graceful-stop', 'FINISH_SHARE = 4 / 5', 'FINISH_SHARE = 2 / 5'],
   [
-    'a schedule ends its lease under a run',
-    /K30.*the run of.*aborts/,
-    'schedule/leadership-end',
-    'this.#isRunning ||',
-    '',
-  ],
-  [
     'a schedule goes on after its run',
     /K30.*begins after|K5/,
     'schedule/leadership-end',
@@ -33,7 +26,6 @@ const mutants: readonly Mutant[] = [
     'signal?.aborted && noticed() !== undefined',
     'signal?.aborted',
   ],
-  ['a removed item keeps its slot', /K32|K5/, 'queue/workers/queue-worker', "lease.loss === 'deleted'", 'false'],
 ]
 
 async function violationOf(run: typeof entry.recipeRun, seed: number): Promise<string> {
@@ -48,7 +40,7 @@ describe('simulation of jobs that are stopped or removed', function () {
     [1, 2, ''],
     [3, 30, ' @long'],
   ] as const)
-    it(`K30, K32: holds for seeds ${first} to ${last}${tag}`, async () => {
+    it(`K30, K31, K32: holds for seeds ${first} to ${last}${tag}`, async () => {
       for (let seed = first; seed <= last; seed++) expect(await violationOf(entry.recipeRun, seed)).to.equal('')
     })
 

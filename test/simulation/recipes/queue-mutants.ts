@@ -1,5 +1,7 @@
 /** Mutants of the batches, suspects, keys and controls of a queue. queue-keys.test.ts has more of the last two. */
+import { ClientStop } from '../../../lib/client/session/client-stop.ts'
 import { ZooKeeperError } from '../../../lib/model/errors.ts'
+import { Lease } from '../../../lib/recipes/lease/lease.ts'
 import { isUnknown } from '../../../lib/recipes/lease/scope.ts'
 import { PutSteps } from '../../../lib/recipes/queue/puts/put-steps.ts'
 import { QueueWriter } from '../../../lib/recipes/queue/puts/queue-writer.ts'
@@ -8,14 +10,34 @@ import { QueueItem } from '../../../lib/recipes/queue/queue-item.ts'
 import { SharedFinishes } from '../../../lib/recipes/queue/shared-finishes.ts'
 import { RunningItems } from '../../../lib/recipes/queue/workers/running-items.ts'
 import { WorkerSlots } from '../../../lib/recipes/queue/workers/worker-slots.ts'
-import { replaceMethod } from '../mutants/mutant.ts'
+import { LeadershipEnd } from '../../../lib/recipes/schedule/leadership-end.ts'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.ts'
 import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.ts'
 
 const workers: RecipeScenarioChange = { recipes: ['queue-workers'] }
 const keys: RecipeScenarioChange = { recipes: ['queue-keys'] }
+const stops: RecipeScenarioChange = { recipes: ['job-stops'] }
 const lostAnswers: RecipeScenarioChange = { ...workers, diskMs: 5, faultEveryMs: 30, faults: ['moveSession'] }
 
 export const queueMutants: readonly RecipeMutant[] = [
+  {
+    name: 'a schedule ends its lease under a run',
+    rows: ['K30'],
+    scenario: stops,
+    apply: () => replaceMethod(LeadershipEnd.prototype, 'during', () => (_lease, _limitMs, job) => job()),
+  },
+  {
+    name: 'close() waits for no recipe',
+    rows: ['K31'],
+    scenario: stops,
+    apply: () => replaceMethod(ClientStop.prototype, 'finishWork', () => () => undefined),
+  },
+  {
+    name: 'a removed item keeps its slot',
+    rows: ['K32'],
+    scenario: stops,
+    apply: () => replaceGetter(Lease.prototype, 'loss', () => () => undefined),
+  },
   {
     name: 'a suspect runs beside other items',
     rows: ['K18'],

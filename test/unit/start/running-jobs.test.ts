@@ -35,7 +35,7 @@ const calls: Record<string, Call> = {
   'Semaphore.run': (zk, job, options) => new Semaphore(zk, '/a', { permits: 2 }).run(job, options),
 }
 
-describe('the stop of start()', () => {
+describe('K31: the stop of start()', () => {
   let ensemble: Ensemble
   let zk: StartedClient
   let lines: string[]

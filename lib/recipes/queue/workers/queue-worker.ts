@@ -230,7 +230,7 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>, slot: Slot, l
   unwatch()
   // The handler may have ended the item itself.
   if (lease.whyEnded !== undefined) return
-  // A handler that returns after the abort of its lease does not say whether it has finished, if it has read the signal.
+  // A handler that has read the lease's signal and returns after its abort may have ended early.
   if (signal?.aborted && noticed() !== undefined) await lease.release()
   else if (failure) await item.retry({ delay: signal?.aborted ? 0 : item.retryDelay, ...failure })
   else await item.done()

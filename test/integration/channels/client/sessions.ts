@@ -57,7 +57,7 @@ export const sessionsSuite = suite('Client, sessions', ({ bench, it, beforeEach 
     await refused(firstValueFrom(zk.data$('/t')), 'CLOSED')
   })
 
-  it('signal: aborts at close(), which waits for the recipes that have it', async () => {
+  it('signal: aborts at close(), which waits for the recipes that have it (K31)', async () => {
     const zk = await bench.client(1)
     const { signal } = zk
     const running = Promise.withResolvers<void>()

@@ -85,7 +85,8 @@ export const queueWorkersTrial: MakeTrial = world => {
     if (kind === 'long' && deliveries <= DELIVERIES_MAX + 1) stop.abort()
     runs.delete(run)
     if (lease.whyEnded) return
-    if (lease.signal.aborted) return void stopped.add(lease.path)
+    if (stop.signal.aborted) stopped.add(lease.path)
+    stop.signal.throwIfAborted()
     job.crashes = 0
     if (kind === 'failing' && deliveries === 1) throw new Error('not yet')
     await world.noting(() => finish(items, life, item))

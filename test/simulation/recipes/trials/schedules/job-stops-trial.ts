@@ -1,6 +1,7 @@
 /**
  * Workers and schedules that stop gracefully all the time, and operators that remove the items that hang.
  * - K30: no job begins after the stop. A running one has 4 s before its signal aborts, and is done if it returns.
+ * - K31: `close()` waits for the jobs that have `zk.signal`.
  * - K32: a removed item holds no slot, so its worker can end.
  */
 import { internalsOf } from '../../../../../lib/client/session/client-internals.ts'
@@ -16,6 +17,8 @@ const SCHEDULE = '/recipes/stopped-schedule'
 const FINISH_MS = 4000
 const DURATIONS_MS = [10, 100, 1000, 3000, 6000]
 const PUTS_MAX = 40
+/** When the work is over, a worker ends within this time: its stop, its last jobs, and their writes. */
+const END_MS = 12_000
 
 /** One call of `work` or `run`. */
 interface Call {
@@ -25,9 +28,9 @@ interface Call {
   stoppedAt: number
   /** The jobs that have returned with their signal not aborted. */
   readonly returned: { readonly name: string; readonly lease: Lease }[]
-  hasRemovedItem: boolean
+  cancelWatch?: () => void
   /** The jobs that hold a slot. */
-  running: number
+  readonly running: Set<Lease>
 }
 
 export const jobStopsTrial: MakeTrial = world => {
@@ -53,6 +56,13 @@ export const jobStopsTrial: MakeTrial = world => {
       if (signal.aborted) resolve(false)
     })
 
+  const watchEnd = (call: Call, overMs = 0): void => {
+    call.cancelWatch = call.life.process.after(1000, () => {
+      if (overMs < END_MS) return watchEnd(call, call.life.goesOn ? 0 : overMs + 1000)
+      void world.noting(() => Promise.reject(new Violation('K32', `a removed item holds a slot of ${call.life.name}`)))
+    })
+  }
+
   const runJob = async (call: Call, name: string, lease: Lease, hangs: boolean): Promise<void> => {
     const { life } = call
     const { signal } = lease
@@ -62,9 +72,9 @@ export const jobStopsTrial: MakeTrial = world => {
       if (!lease.whyEnded) begun.set(name, Math.max(lease.fence, begun.get(name) ?? 0))
       checkDone(name)
     })
-    call.running++
+    call.running.add(lease)
     const hasFinished = await sleep(life, hangs ? PATIENT_MS : random.pick(DURATIONS_MS), signal)
-    call.running--
+    call.running.delete(lease)
     if (hasFinished) return void call.returned.push({ name, lease })
     const afterMs = clock.now() - call.stoppedAt
     void world.noting(async () => {
@@ -72,8 +82,8 @@ export const jobStopsTrial: MakeTrial = world => {
       if (!hasCode(signal.reason, 'LEASE_LOST') && afterMs < FINISH_MS - 1)
         throw new Violation('K30', `the signal of ${name} aborts ${afterMs} ms after the stop`)
     })
-    if (lease.loss !== 'deleted' || !hangs) throw signal.reason
-    call.hasRemovedItem = true
+    if (!hangs || !signal.reason.message.includes('its znode was deleted')) throw signal.reason
+    if (calls.has(call) && call.cancelWatch === undefined) watchEnd(call)
     await new Promise(() => undefined)
   }
 
@@ -81,24 +91,37 @@ export const jobStopsTrial: MakeTrial = world => {
     const internals = internalsOf(life.zk)
     while (life.goesOn) {
       const stop = new AbortController()
-      const [signal, stoppedAt] = [stop.signal, Number.POSITIVE_INFINITY]
-      const call: Call = { life, signal, stoppedAt, returned: [], hasRemovedItem: false, running: 0 }
-      const cancel = life.process.after(random.between(0, 2500), () => {
+      const [signal, stoppedAt] = [AbortSignal.any([stop.signal, life.zk.signal]), Number.POSITIVE_INFINITY]
+      const call: Call = { life, signal, stoppedAt, returned: [], running: new Set() }
+      signal.addEventListener('abort', () => {
         call.stoppedAt = internals.clock.now()
-        stop.abort()
       })
+      const cancel = life.process.after(random.between(0, 2500), () => stop.abort())
       calls.add(call)
       const hasResolved = await life.call('a stopped call', () => run(call).then(() => true))
       calls.delete(call)
+      call.cancelWatch?.()
       cancel()
       // While the session lasts, the outcome of a job reaches the tree.
       for (const { name, lease } of hasResolved ? call.returned : []) {
-        if (lease.session !== internals.session || lease.loss !== undefined) continue
+        if (lease.session !== internals.session || hasCode(lease.whyEnded, 'LEASE_LOST')) continue
         done.set(name, lease.fence)
         checkDone(name)
       }
       await life.pause(1)
     }
+  }
+
+  const closeSometime = async (life: Life): Promise<void> => {
+    do await life.pause(random.between(0, 1000))
+    while (life.goesOn && random.withProbability(0.8))
+    if (!life.goesOn) return
+    const own = [...calls].filter(call => call.life === life && !call.signal.aborted)
+    const held = own.flatMap(({ running }) => [...running]).filter(lease => !lease.whyEnded)
+    life.end()
+    const closing = life.zk.close()
+    if (held.some(lease => lease.whyEnded)) throw new Violation('K31', `close() of ${life.name} cuts a job short`)
+    await life.call('close', () => closing)
   }
 
   const operate = async (life: Life, queue: Queue<string>): Promise<void> => {
@@ -132,13 +155,8 @@ export const jobStopsTrial: MakeTrial = world => {
           runJob(call, nameOf(due, lease as Lease), lease as Lease, false)
         await schedule.run(job, { signal: call.signal })
       }
-      await Promise.all([operate(life, queue), stopAgainAndAgain(life, work), stopAgainAndAgain(life, run)])
-    },
-    unsettled() {
-      const open = [...calls].filter(({ life }) => life.process.alive)
-      if (open.some(call => call.hasRemovedItem && call.running === 0))
-        return { row: 'K32', what: 'a removed item holds the slot of its worker' }
-      return undefined
+      const stops = [work, run].map(each => stopAgainAndAgain(life, each))
+      await Promise.all([operate(life, queue), closeSometime(life), ...stops])
     },
   }
 }
