@@ -9,9 +9,9 @@ const zk = await start({ stopOnSignal: true })
 
 const { VIVARIUM_STORE, VIVARIUM_ADDRESS, VIVARIUM_LISTEN, NODE_APP_INSTANCE = '0' } = process.env
 // A server cannot listen at a subnet or at the name of an interface.
-const isNetwork = (address = '') => address.includes('/') || address in networkInterfaces()
-const address = isNetwork(VIVARIUM_ADDRESS) ? '0.0.0.0' : VIVARIUM_ADDRESS
-const host = VIVARIUM_LISTEN ?? address ?? (VIVARIUM_STORE ? '0.0.0.0' : '127.0.0.1')
+const isNetwork = (address?: string) => address && (address.includes('/') || address in networkInterfaces())
+const address = VIVARIUM_LISTEN ?? (isNetwork(VIVARIUM_ADDRESS) ? '0.0.0.0' : VIVARIUM_ADDRESS)
+const host = address ?? (VIVARIUM_STORE ? '0.0.0.0' : '127.0.0.1')
 // In PM2's cluster mode, the instances share 8080. Each also has a port of its own, for its metrics and probes.
 const ports = cluster.isWorker ? [8080, 8081 + Number(NODE_APP_INSTANCE)] : [8080 + Number(NODE_APP_INSTANCE)]
 // PM2 waits for the message "ready" of each.

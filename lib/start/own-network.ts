@@ -6,6 +6,7 @@ import {
   contains,
   type DefaultRoute,
   defaultRoutes,
+  isNetwork,
   isSubnet,
   likeliestAddress,
   type OwnAddress,
@@ -111,7 +112,8 @@ function hasAllSeeds(address: string, variables: Variables): boolean {
 
 async function inNamedNetwork(named: string, variables: Variables, networks: Networks): Promise<string | undefined> {
   // Some sandboxes hide the interfaces, and a host name needs none.
-  const own = attempt(networks.ownAddresses) ?? []
+  const needsList = isSubnet(named) || (isNetwork(named) && (await networks.addressesOf(named)).length === 0)
+  const own = needsList ? networks.ownAddresses() : (attempt(networks.ownAddresses) ?? [])
   const address = addressIn(named, own)
   // A host may have the name of an interface.
   if (!isSubnet(named)) return address && (await networks.addressesOf(named)).length === 0 ? address : undefined

@@ -1,7 +1,8 @@
 /** The networks of this machine, and the choice of the address that other machines most likely reach. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { BlockList, isIP, isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
+import { constants, networkInterfaces } from 'node:os'
+import { ZooKeeperError } from '../../lib/model/errors.ts'
 
 export interface OwnAddress {
   readonly address: string
@@ -25,9 +26,28 @@ const OF_EVERY_VM = '10.0.2.15'
 /** The flag of an address in /proc/net/if_inet6. */
 const IFA_F_TEMPORARY = 1
 
-/** Without link-local addresses. Temporary ones come last. */
+/** Undefined if a sandbox hides them, as systemd's `RestrictAddressFamilies` does. Throws without a free descriptor. */
+export function visibleInterfaces(): ReturnType<typeof networkInterfaces> | undefined {
+  try {
+    return networkInterfaces()
+  } catch (error) {
+    const { EMFILE, ENFILE } = constants.errno
+    // Only the number of this error is right. Its code is the same for all causes.
+    if ([EMFILE, ENFILE].includes(Math.abs((error as NodeJS.ErrnoException).errno ?? 0))) throw error
+    return undefined
+  }
+}
+
+/** Without link-local addresses. Temporary ones come last. Throws BAD_OPTIONS if a sandbox hides them. */
 export function ownAddresses(): OwnAddress[] {
-  const own = Object.entries(networkInterfaces())
+  const interfaces = visibleInterfaces()
+  if (interfaces === undefined)
+    throw new ZooKeeperError(
+      'BAD_OPTIONS',
+      'this process may not list the addresses of its machine. Set VIVARIUM_ADDRESS to an address or a host name. ' +
+        'Or, in a unit of systemd, add AF_NETLINK to RestrictAddressFamilies',
+    )
+  const own = Object.entries(interfaces)
     .flatMap(([name, all = []]) =>
       all.map(({ address, cidr, internal }) => ({ address, name, cidr: cidr ?? '', isLoopback: internal })),
     )
@@ -58,6 +78,11 @@ export function outerAddresses(own: readonly OwnAddress[] = ownAddresses()): str
 export function isSubnet(text: string): boolean {
   const [, address = '', bits] = /^([^/%]+)\/(\d{1,3})$/.exec(text) ?? []
   return isIP(address) !== 0 && Number(bits) <= (isIPv6(address) ? 128 : 32)
+}
+
+/** Whether a name needs the list of addresses. Linux shows its interfaces also where a sandbox hides that list. */
+export function isNetwork(name: string): boolean {
+  return isSubnet(name) || existsSync(`/sys/class/net/${name}/ifindex`)
 }
 
 /** The first address in a subnet or on an interface, if any: IPv4 before IPv6, and loopback last. */

@@ -4,9 +4,14 @@ import { hostname, networkInterfaces } from 'node:os'
 
 export const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 
+/** Undefined outside Linux, and under systemd's `ProcSubset=pid`. */
+export function bootHere(): Promise<string | undefined> {
+  return readFile(BOOT_ID, 'utf8').catch(() => undefined)
+}
+
 /** Equal for the containers of one machine. Without a boot id, the addresses tell a machine from its clone. */
 export async function kernelHere(): Promise<string | undefined> {
-  const boot = await readFile(BOOT_ID, 'utf8').catch(() => undefined)
+  const boot = await bootHere()
   if (boot !== undefined) return boot
   try {
     const addresses = Object.values(networkInterfaces()).flatMap(all => all ?? [])

@@ -37,6 +37,8 @@ const LEFT_BY_TOOLS = [
   /^(Thumbs\.db|desktop\.ini|System Volume Information|\$RECYCLE\.BIN)$/i,
   /^\.(directory|Trash-\d+)$/,
   /^(lost\+found|a?quota\.(user|group)|\.(snapshots?|trashcan|glusterfs|(nfs|fuse_hidden)[\da-f]+))$/,
+  // store/file/host-locks.ts, if this is a state directory of systemd.
+  /^vivarium-locks-\d+$/,
 ] as const
 
 export function isLeftByTool(name: string): boolean {

@@ -1,4 +1,7 @@
-/** Stands in for systemd on several hosts, each with the unit examples/deploy/shop.service and a name in DNS. */
+/**
+ * Stands in for systemd on several hosts, each with the unit examples/deploy/shop.service and a name in DNS.
+ * It needs no root, and checks the writes under load. ../systemd/ runs the real one.
+ */
 import { equal, ok } from 'node:assert/strict'
 import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +14,7 @@ import type { Trial } from '../trial.ts'
 
 const OPERATOR = 'operator:only for this trial'
 const lines = readFileSync(exampleFile('shop.service'), 'utf8').replaceAll('\\\n', ' ').split('\n')
-/** The words of all lines with this key. The unit quotes nothing. */
+/** The words of all lines with this key. Only `ExecStartPost` quotes anything. */
 const words = (key: string) =>
   lines.filter(line => line.startsWith(`${key}=`)).flatMap(line => line.slice(key.length + 1).split(/ +/))
 const setting = (key: string, preset = '') => words(key).at(-1) ?? preset
@@ -73,11 +76,11 @@ async function start(trial: Trial, name: string, machine: Machine): Promise<void
   const env = Object.fromEntries(words('Environment').map(word => expand(word).split('=')))
   const user = { uid, gid: uid, groups: [] }
   const instance = trial.start({ name, machine, command: installed(words('ExecStart')), env, user })
-  const [check, ...args] = words('ExecStartPost').map(word => localized(word, machine))
-  ok(check?.startsWith('-'), 'a failed ExecStartPost would stop a peer that waits for a majority')
-  const [program, ...rest] = [...machine.prefix, check!.slice(1), ...args]
+  const check = localized(words('ExecStartPost').join(' '), machine).replaceAll('$$', '$')
+  ok(check.startsWith('-'), 'a failed ExecStartPost would stop a peer that waits for a majority')
+  const [program, ...rest] = [...machine.prefix, 'sh', '-c', check.slice(1)]
   const { PATH } = process.env
-  await run(program!, rest, { env: { PATH } })
+  await run(program!, rest, { env: { PATH, MAINPID: String(instance.child.pid) } })
   instance.inService = true
 }
 
