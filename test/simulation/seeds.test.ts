@@ -39,6 +39,23 @@ const sum = (counts: readonly number[]): number => counts.reduce((total, each) =
 describe('simulation', function () {
   this.timeout(60_000)
 
+  const scenarios = {
+    ...{ acls, localSessions, flapping, falseStates, badDisks, rotting, slowLeader, evenlySlow, wipes },
+    ...{ firstSecond, weights, lifetimes, quotas, nearEnds },
+  }
+  for (const [name, scenario] of Object.entries(scenarios))
+    it(`holds for seeds 1 and 2 with ${name}`, () => void holdsFor(2, scenario))
+
+  it('R4: runs the same way every time, and differently for another seed', () => {
+    const first = run(7)
+    expect(run(7).traceHash).to.equal(first.traceHash)
+    expect(run(8).traceHash).to.not.equal(first.traceHash)
+  })
+})
+
+describe('simulation, with further seeds @long', function () {
+  this.timeout(60_000)
+
   it('holds for seeds 1 to 12', () => {
     holdsFor(12)
   })
@@ -92,11 +109,5 @@ describe('simulation', function () {
 
   it('Z5, C10, C11, K1: holds for seeds 1 to 8 with counters that start near their ends', () => {
     holdsFor(8, nearEnds)
-  })
-
-  it('R4: runs the same way every time, and differently for another seed', () => {
-    const first = run(7)
-    expect(run(7).traceHash).to.equal(first.traceHash)
-    expect(run(8).traceHash).to.not.equal(first.traceHash)
   })
 })

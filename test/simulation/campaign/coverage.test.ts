@@ -59,14 +59,14 @@ describe('coverage of faults', function () {
     for (const point of Object.keys(UNREACHED)) expect(crashPoints).to.include(point)
   })
 
-  it('counts nothing in a run that is impossible', () => {
+  it('counts nothing in a run that is impossible @long', () => {
     const known = new Set([...requiredCells(), ...crashPoints])
     const cells = [1, 2, 3, 4, 5, 6].flatMap(seed => [...run(seed, { scenario: everything }).coverage.keys()])
     expect(cells).not.to.deep.equal([])
     expect(cells.filter(cell => !known.has(cell))).to.deep.equal([])
   })
 
-  it('has a kind of run that looks for each cell, and finds what luck rarely meets', () => {
+  it('has a kind of run that looks for each cell, and finds what luck rarely meets @long', () => {
     for (const cell of requiredCells()) expect(seek(cell).durationMs, cell).to.be.greaterThan(0)
     expect(() => seek('rotMark broadcast leading')).to.throw('no cell that is required')
     for (const cell of ['falseState discovery observing', 'before send diverged']) {

@@ -53,8 +53,8 @@ async function seeds(first: number, last: number, layout: keyof typeof LAYOUTS =
 describe('simulation of a member with a wrong clock', function () {
   this.timeout(600_000)
 
-  plays('C32: no entry ends over 30 s early or late, for seeds 1 and 2', () => seeds(1, 2))
-  plays('C32: the same for seeds 3 to 40 @long', () => seeds(3, 40), trustsLeader, countsNoClock)
+  plays('C32: no entry ends over 30 s early or late, for seed 1', () => seeds(1, 1))
+  plays('C32: the same for seeds 2 to 40 @long', () => seeds(2, 40), trustsLeader, countsNoClock)
   for (const [layout, bug] of [
     ['most members on the wrong machine', countsMembers],
     ['two wrong machines of five', countsFirstLinks],

@@ -18,7 +18,7 @@ describe('a simulated fleet', function () {
     })
   }
 
-  it('runs the same again from the same seed', async () => {
+  it('runs the same again from the same seed @long', async () => {
     expect(await fleetRun(2)).to.deep.equal(await fleetRun(2))
   })
 

@@ -22,10 +22,10 @@ import {
 describe('simulation of hosts and clients', function () {
   this.timeout(120_000)
 
-  /** The gate runs the first half of the seeds. */
+  /** The gate runs the first seed. */
   function holds(title: string, seeds: readonly number[], scenario?: HostScenarioChange): void {
     for (const [index, seed] of seeds.entries())
-      it(`${title}: seed ${seed}${index < seeds.length / 2 ? '' : ' @long'}`, async () => {
+      it(`${title}: seed ${seed}${index === 0 ? '' : ' @long'}`, async () => {
         const { violation } = await hostRun(seed, { scenario })
         expect(violation && `${violation.row}: ${violation.message}`).to.equal(undefined)
       })
@@ -41,7 +41,7 @@ describe('simulation of hosts and clients', function () {
   holds('C18: holds with transactions', [1, 2], { ...asBefore, transfers: true })
   holds('O4, O5: holds with traced calls', [1, 2], { traced: true })
 
-  it('R4: runs the same way in another process', async () => {
+  it('R4: runs the same way in another process @long', async () => {
     const { traceHash } = await hostRun(7)
     const program = join(root, 'test', 'simulation', 'simulate.ts')
     const { stdout } = await promisify(execFile)(

@@ -27,7 +27,8 @@ const situations: Readonly<Record<string, RegExp>> = {
 describe('simulation with changing members', function () {
   this.timeout(120_000)
 
-  it('Z28: holds in every kind of change, and with every fault that waits for one', () => {
+  // The gate's stage `simulate` runs five seeds with changing members.
+  it('Z28: holds in every kind of change, and with every fault that waits for one @long', () => {
     const missing = new Map(Object.entries(situations))
     const trace = (line: string): void => {
       for (const [name, pattern] of missing) if (pattern.test(line)) missing.delete(name)

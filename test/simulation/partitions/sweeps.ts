@@ -35,6 +35,8 @@ const otherQuorums: Readonly<Record<string, Setting>> = {
   'the configuration is joint': { observers: 2, list: 'joint' },
 }
 
+/** These combine or vary settings that the gate has. */
+const VARIANTS = /^the logs differ|^cut links close|^all restart in the partition|^a message takes/
 /** The settings that always get every shape, with each place of the leader. */
 const MAIN_SETTINGS = 2
 /** The others get one of so many shapes. */
@@ -51,7 +53,7 @@ export function sweeps(isFull: boolean): void {
 
   describe('L1: if a voter can lead, one does within 5 s and stays', () => {
     for (const [at, [name, setting]] of Object.entries({ ...settings, ...otherQuorums }).entries())
-      it(`when ${name}`, () => {
+      it(`when ${name}${VARIANTS.test(name) ? ' @long' : ''}`, () => {
         const behind = setting.behind?.filter(id => id < 3) ?? []
         if (name in settings) sweep(isFull ? allGraphs(3) : upToSymmetry(3, true), { ...setting, behind })
         sweep(sample(at), setting)

@@ -1,5 +1,6 @@
 /** Maps whose entries expire, under faults and wrong clocks, and the mutants of their checker. */
 import { expect } from 'chai'
+import { eachSeed } from '../each-seed.ts'
 import { importMutant } from '../store-rules/source-mutant.ts'
 import * as entry from './recipe-run.ts'
 
@@ -19,11 +20,9 @@ describe('simulation of a map whose entries expire', function () {
   this.timeout(300_000)
   const options = { scenario: { recipes: ['expiring-map'] } }
 
-  it('C31: holds for seeds 1 to 3', async () => {
-    for (let seed = 1; seed <= 3; seed++) {
-      const { violation } = await entry.recipeRun(seed, options)
-      expect(violation, `seed ${seed}: ${violation?.message}`).to.equal(undefined)
-    }
+  eachSeed('C31: holds', { inGate: 1, last: 3 }, async seed => {
+    const { violation } = await entry.recipeRun(seed, options)
+    expect(violation, `seed ${seed}: ${violation?.message}`).to.equal(undefined)
   })
 
   for (const [name, file, from, to, found] of mutants)

@@ -82,9 +82,13 @@ describe('rate limits in memory', function () {
   this.timeout(120_000)
   const seeds = upTo(SEEDS).map(number => Number(TEST_SEED) + number - 1)
 
-  it('K17: count exactly while instances join and stop', async () => {
-    for (const seed of seeds) expect(await inexactKeys(seed), `seed ${seed}`).to.deep.equal([])
-  })
+  for (const [tag, part] of [
+    ['', seeds.slice(0, SEEDS / 3)],
+    [', for further seeds @long', seeds.slice(SEEDS / 3)],
+  ] as const)
+    it(`K17: count exactly while instances join and stop${tag}`, async () => {
+      for (const seed of part) expect(await inexactKeys(seed), `seed ${seed}`).to.deep.equal([])
+    })
 
   describe('with a long handover', () => {
     let restore: () => void

@@ -1,5 +1,6 @@
 /** The simulation of a queue's keys, controls and concurrency, and a mutant for each of their promises. */
 import { expect } from 'chai'
+import { eachSeed } from '../each-seed.ts'
 import { importMutant } from '../store-rules/source-mutant.ts'
 import * as entry from './recipe-run.ts'
 
@@ -181,13 +182,9 @@ async function violationOf(run: typeof entry.recipeRun, seed: number): Promise<s
 describe('simulation of a queue with keys', function () {
   this.timeout(280_000)
 
-  for (const [first, last, tag] of [
-    [1, 3, ''],
-    [4, 80, ' @long'],
-  ] as const)
-    it(`K21 to K24: holds for seeds ${first} to ${last}${tag}`, async () => {
-      for (let seed = first; seed <= last; seed++) expect(await violationOf(entry.recipeRun, seed)).to.equal('')
-    })
+  eachSeed('K21 to K24: holds', { inGate: 1, last: 80 }, async seed =>
+    expect(await violationOf(entry.recipeRun, seed), `seed ${seed}`).to.equal(''),
+  )
 
   for (const [name, found, file, from, to] of mutants)
     it(`notices that ${name} @mutant`, async () => {

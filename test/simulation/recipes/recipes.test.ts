@@ -12,7 +12,8 @@ const OTHER_SEEDS_MAX = 40
 describe('simulation of leases and recipes', function () {
   this.timeout(120_000)
 
-  it('holds for seeds 1 to 8', async () => {
+  // The gate's stage `simulate` runs the seeds 4 and 8.
+  it('holds for seeds 1 to 8 @long', async () => {
     const violations = []
     let grants = 0
     let overtaken = 0

@@ -1,5 +1,6 @@
 /** Shared values and maps under faults, and the mutants of their checker. */
 import { expect } from 'chai'
+import { eachSeed } from '../each-seed.ts'
 import { importMutant } from '../store-rules/source-mutant.ts'
 import * as entry from './recipe-run.ts'
 
@@ -44,11 +45,9 @@ describe('simulation of shared values and maps', function () {
   this.timeout(300_000)
   const options = { scenario: { recipes: ['shared'] } }
 
-  it('C29: holds for seeds 1 to 3', async () => {
-    for (let seed = 1; seed <= 3; seed++) {
-      const { violation } = await entry.recipeRun(seed, options)
-      expect(violation, `seed ${seed}: ${violation?.message}`).to.equal(undefined)
-    }
+  eachSeed('C29: holds', { inGate: 1, last: 3 }, async seed => {
+    const { violation } = await entry.recipeRun(seed, options)
+    expect(violation, `seed ${seed}: ${violation?.message}`).to.equal(undefined)
   })
 
   for (const [name, file, from, to, found] of mutants)

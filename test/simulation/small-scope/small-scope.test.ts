@@ -12,7 +12,7 @@ function search(...args: readonly string[]): { readonly status: number | null; r
 }
 
 describe('small scope', () => {
-  it('finds nothing in a few thousand states, with transactions, crashes, second leaders and cuts among them', function () {
+  it('finds nothing in a few thousand states, with transactions, crashes, second leaders and cuts among them @long', function () {
     this.timeout(120_000)
     const { status, said } = search('--states', '5000')
     expect(said).to.match(/: 50\d\d states/)

@@ -3,6 +3,7 @@ import { expect } from 'chai'
 import type { ErrorResponse, Response } from '../../../../lib/model/messages/response.ts'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.ts'
 import { EPHEMERAL, PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/tree/create-mode.ts'
+import { eachSeed } from '../../each-seed.ts'
 import { Faults } from '../../faults/faults.ts'
 import { Schedule } from '../../faults/schedule.ts'
 import type { Mutant } from '../../mutants/mutant.ts'
@@ -197,9 +198,9 @@ describe('search for an order of calls', () => {
       return history.searchResult
     }
 
-    it('C1: finds an order of the first calls in seeds 1 to 20', () => {
-      for (let seed = 1; seed <= 20; seed++) expect(resultOf(seed), `seed ${seed}`).to.equal('linearizable')
-    })
+    eachSeed('C1: finds an order of the first calls', { inGate: 5, last: 20 }, seed =>
+      expect(resultOf(seed), `seed ${seed}`).to.equal('linearizable'),
+    )
 
     for (const name of [
       'a write is answered before it is applied',

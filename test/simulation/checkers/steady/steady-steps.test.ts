@@ -31,12 +31,16 @@ function expectEqualRuns(seed: number, scenario?: ScenarioChange): number {
 describe('steps without housekeeping', function () {
   this.timeout(60_000)
 
-  it('R8: change no effect of a run, and no time of one', () => {
-    // The faults of some seeds leave few steady steps. Such a run is compared too, and does not count.
-    let steadyRuns = 0
-    for (let seed = 1; seed <= 10 && steadyRuns < 3; seed++) if (expectEqualRuns(seed) > 100) steadyRuns++
-    expect(steadyRuns).to.equal(3)
-  })
+  for (const [wanted, runs] of [
+    [1, 'a run'],
+    [3, 'three runs @long'],
+  ] as const)
+    it(`R8: change no effect, and no time of one, in ${runs}`, () => {
+      // The faults of some seeds leave few steady steps. Such a run is compared too, and does not count.
+      let steadyRuns = 0
+      for (let seed = 1; seed <= 10 && steadyRuns < wanted; seed++) if (expectEqualRuns(seed) > 100) steadyRuns++
+      expect(steadyRuns).to.equal(wanted)
+    })
 
   for (const [mode, scenario] of Object.entries(modes))
     it(`R8: change none in the mode ${mode} @long`, () => {

@@ -43,14 +43,14 @@ function recordWritesOf({ store }: StoredFleet, { machine }: Instance): () => nu
 describe('voters that return at new addresses', function () {
   this.timeout(120_000)
 
-  for (const setting of [
-    { proof: 'locks' },
-    { proof: 'locks', addresses: 'pool' },
-    { proof: 'kubelet' },
-    { proof: 'none' },
-    { proof: 'none', storeLeaseMs: 20_000 },
+  for (const [setting, tag] of [
+    [{ proof: 'locks' }, ' @long'],
+    [{ proof: 'locks', addresses: 'pool' }, ''],
+    [{ proof: 'kubelet' }, ' @long'],
+    [{ proof: 'none' }, ' @long'],
+    [{ proof: 'none', storeLeaseMs: 20_000 }, ''],
   ] as const)
-    story(`find each other, and keep every write: ${JSON.stringify(setting)}`, setting, async fleet => {
+    story(`find each other, and keep every write: ${JSON.stringify(setting)}${tag}`, setting, async fleet => {
       await restart(fleet, await fleet.begin(4))
       await goesOn(fleet)
     })
