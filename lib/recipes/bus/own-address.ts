@@ -3,8 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIP, isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
-import { addressIn, isSubnet } from '../../../transports/tcp/own-networks.ts'
+import { addressIn, isNetwork, isSubnet, visibleInterfaces } from '../../../transports/tcp/own-networks.ts'
 import { resolveHost } from '../../../transports/tcp/resolve-host.ts'
 import { isLoopback, parseTcpAddress } from '../../../transports/tcp/tcp-address.ts'
 import type { Client } from '../../client/client.ts'
@@ -33,7 +32,7 @@ export async function placeOf(zk: Client<unknown>, options: BusPlace): Promise<P
     ownAddressIn(variable('VIVARIUM_ADDRESS')) ??
     (await addressTowardsEnsemble(zk))
   // A name, or an address that is translated, says nothing about the interface.
-  const isOwn = isLoopback(address) || ownAddresses().includes(address)
+  const isOwn = isLoopback(address) || (ownAddresses()?.includes(address) ?? (await canBind(address)))
   const host = isOwn ? address : (variable('VIVARIUM_LISTEN') ?? '::')
   return { address, host, port: options.port ?? portIn(variable('VIVARIUM_BUS_PORT'), variable('NODE_APP_INSTANCE')) }
 }
@@ -45,7 +44,8 @@ function variableOfProcess(name: BusVariable): string | undefined {
 
 /** For a client that is no member of `start()`. The variable may name a subnet or an interface. */
 function ownAddressIn(named: string | undefined): string | undefined {
-  const address = named && (addressIn(named) ?? named)
+  const mayBeNetwork = named && (isNetwork(named) || visibleInterfaces() !== undefined)
+  const address = mayBeNetwork ? (addressIn(named) ?? named) : named
   if (address === undefined || !isSubnet(address)) return address
   throw new ZooKeeperError(
     'BAD_OPTIONS',
@@ -74,7 +74,7 @@ async function addressTowardsEnsemble(zk: Client<unknown>): Promise<string> {
   const resolve = (host: string) =>
     within(internalsOf(zk).clock, LOOKUP_MS, undefined, signal => resolveHost(host, signal)).catch(() => [])
   const addresses = (await Promise.all([...new Set(hosts)].map(resolve))).flat().filter(each => !isLoopback(each))
-  const own = ownAddresses()
+  const own = ownAddresses() ?? []
   const found = addresses.find(address => own.includes(address))
   if (found !== undefined) return found
   for (const address of addresses) {
@@ -101,8 +101,20 @@ async function sourceTowards(address: string): Promise<string> {
   }
 }
 
-function ownAddresses(): string[] {
+/** Tells an address of this machine without the list of them. */
+async function canBind(address: string): Promise<boolean> {
+  if (isIP(address) === 0) return false
+  await using socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
+  return await once(socket.bind({ address, exclusive: true }), 'listening').then(
+    () => true,
+    () => false,
+  )
+}
+
+/** Undefined if a sandbox hides them. */
+function ownAddresses(): string[] | undefined {
   // The error of `networkInterfaces` has no code for a shortage.
   requireDescriptors('list the addresses of this machine')
-  return Object.values(networkInterfaces()).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
+  const interfaces = visibleInterfaces()
+  return interfaces && Object.values(interfaces).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
 }

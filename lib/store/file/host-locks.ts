@@ -1,15 +1,15 @@
 /**
  * Proves the end of a process on this host, for a store that knows nothing of processes.
- * - A process has a lock in each temporary folder that it can use, and any free one proves its end. A restart empties
- *   /dev/shm under Docker, and /tmp under systemd's `PrivateTmp`.
+ * - A process has a lock in each folder that it can use, and any free one proves its end. A restart empties /dev/shm
+ *   under Docker, /tmp under systemd's `PrivateTmp`, and both under `DynamicUser`, which keeps the state directories.
  * - A lock counts only under the kernel that took it, because a reboot looks like the clone of a running machine.
  * - The folders belong to this user alone, so no other user can forge an end.
  * - A folder that fails gives no proof, and never stops the peer.
  */
 import { lstat, mkdir, stat, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { kernelHere } from '../../platform/files/kernel-id.ts'
+import { isAbsolute, join } from 'node:path'
+import { bootHere, kernelHere } from '../../platform/files/kernel-id.ts'
 import { newLockId } from '../lock-id.ts'
 import type { ProcessLocks } from '../process-locks.ts'
 import type { ProcessState } from '../store.ts'
@@ -20,6 +20,8 @@ export interface Host {
   readonly temporaryFolders: readonly string[]
   /** Differs between any two machines that run. Undefined if that is unknown. */
   kernel(): Promise<string | undefined>
+  /** Folders that outlast a reboot, so only the boot's own id will do. A clone may have all addresses of its machine. */
+  readonly lasting?: { readonly folders: readonly string[]; boot(): Promise<string | undefined> }
 }
 
 interface Place {
@@ -32,13 +34,18 @@ export class HostLocks implements ProcessLocks {
   readonly #places: readonly Place[]
 
   /** @param storeName keeps the stores apart, so that the many ends of one fleet do not evict those of another */
-  constructor(storeName: string, host: Host = thisHost(), id = newLockId()) {
+  constructor(storeName: string, host: Host = withStateDirectories(thisHost()), id = newLockId()) {
     this.#id = id
-    this.#places = [...new Set(host.temporaryFolders)].map(root => {
-      const folder = join(root, `vivarium-locks-${process.getuid?.() ?? 'user'}`)
-      const identify = (file: string) => identityOf(file, host)
-      return { folder, processes: new FileProcesses(join(folder, digest(storeName)), { identify }) }
-    })
+    const placesIn = (roots: readonly string[], kernel: Host['kernel']) =>
+      roots.map((root): Place => {
+        const folder = join(root, `vivarium-locks-${process.getuid?.() ?? 'user'}`)
+        const identify = (file: string) => identityOf(file, kernel)
+        return { folder, processes: new FileProcesses(join(folder, digest(storeName)), { identify }) }
+      })
+    const temporary = new Set(host.temporaryFolders)
+    const lasting =
+      host.lasting && placesIn([...new Set(host.lasting.folders).difference(temporary)], host.lasting.boot)
+    this.#places = [...placesIn([...temporary], host.kernel), ...(lasting ?? [])]
   }
 
   async hold(): Promise<string> {
@@ -70,8 +77,15 @@ export class HostLocks implements ProcessLocks {
   }
 }
 
-function thisHost(): Host {
+/** With its temporary folders alone. */
+export function thisHost(): Host {
   return { temporaryFolders: [tmpdir(), ...(process.platform === 'linux' ? ['/dev/shm'] : [])], kernel: kernelHere }
+}
+
+/** systemd separates several paths by colons. */
+function withStateDirectories(host: Host): Host {
+  const { STATE_DIRECTORY = '' } = process.env
+  return { ...host, lasting: { folders: STATE_DIRECTORY.split(':').filter(isAbsolute), boot: bootHere } }
 }
 
 /** On Windows, each user has a temporary folder of their own. */
@@ -86,8 +100,8 @@ async function makePrivate(folder: string): Promise<void> {
  * A snapshot keeps inode and birth time, and has another device. Overlayfs may get another device with each start of
  * its container. There, a file of the image gets a new birth time when it is opened to be locked.
  */
-async function identityOf(file: string, host: Host): Promise<string> {
-  const [kernel, { dev, ino, birthtimeNs }] = await Promise.all([host.kernel(), stat(file, { bigint: true })])
+async function identityOf(file: string, kernelOf: Host['kernel']): Promise<string> {
+  const [kernel, { dev, ino, birthtimeNs }] = await Promise.all([kernelOf(), stat(file, { bigint: true })])
   if (kernel === undefined) throw new Error('this machine cannot be told from a clone')
   const isOverlay = birthtimeNs !== 0n && (await statfs(file)).type === OVERLAYFS
   return digest(`${kernel} ${isOverlay ? 0 : dev} ${ino} ${birthtimeNs}`)

@@ -1,5 +1,5 @@
 /** Says from where a process uses a directory. A host and its containers may mount one directory in different ways. */
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { readlink, stat, statfs } from 'node:fs/promises'
 import { kernelHere } from '../../platform/files/kernel-id.ts'
 
@@ -33,7 +33,9 @@ export async function placeOf(directory: string): Promise<ProcessPlace> {
     stat(directory),
   ])
   const isLocal = fileSystem !== undefined && LOCAL.has(fileSystem.type)
-  return { locks: isLocal ? 'local' : digest(`${kernel} ${dev}`), network: digest(`${kernel} ${namespace}`) }
+  // A sandbox may hide the kernel. The same device number on two machines must not look like one mount.
+  const mount = `${kernel ?? randomUUID()} ${dev}`
+  return { locks: isLocal ? 'local' : digest(mount), network: digest(`${kernel} ${namespace}`) }
 }
 
 export function digest(text: string): string {
