@@ -5,7 +5,7 @@
  * - It follows the tree only from the first read on, and stops when unread changes outnumber the znodes.
  */
 import type { DataTree } from '../../core/tree/data-tree.ts'
-import type { InspectedQueue, InspectedSchedule } from '../../model/messages/inspection.ts'
+import type { InspectedQueue, InspectedSchedule, RunningItem } from '../../model/messages/inspection.ts'
 import type { Acl } from '../../model/tree/acl.ts'
 import {
   dueTimeOf,
@@ -146,12 +146,12 @@ class WorkIndex {
       yield 1
     }
     const pausedAt = tree.get(joinPath(path, 'paused'))?.ctime
-    const takenAt = taken > delayed + dead ? yield* this.#oldestLockIn(path) : undefined
-    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds, pausedAt, takenAt }
+    const oldestRun = taken > delayed + dead ? yield* this.#oldestLockIn(path) : undefined
+    return { created: znodes[0]!.ctime, acls, entries, taken, delayed, dead, oldest, delayEnds, pausedAt, oldestRun }
   }
 
   /** The names tell which locks are those of parked items, so only the others are read. */
-  *#oldestLockIn(path: string): Steps<number | undefined> {
+  *#oldestLockIn(path: string): Steps<RunningItem | undefined> {
     const tree = this.#tree
     const [taken, dead] = [joinPath(path, 'taken'), tree.childrenOf(joinPath(path, 'dead'))]
     const delayed = new Set<string>()
@@ -159,10 +159,10 @@ class WorkIndex {
       delayed.add(itemOfDelay(name))
       yield 2
     }
-    let oldest: number | undefined
+    let oldest: RunningItem | undefined
     for (const name of tree.childrenOf(taken)) {
       const lock = dead.has(name) || delayed.has(name) ? undefined : tree.get(joinPath(taken, name))
-      if (lock?.owner !== undefined) oldest = Math.min(oldest ?? lock.ctime, lock.ctime)
+      if (lock?.owner !== undefined && (!oldest || lock.ctime < oldest.since)) oldest = { id: name, since: lock.ctime }
       yield lock === undefined ? 2 : READ_COST
     }
     return oldest

@@ -45,7 +45,7 @@ function* queueReadings(queue: string, all: readonly InspectedQueue[], now: numb
   for (const state of ['waiting', 'running', 'delayed', 'dead'] as const)
     yield value(`vivarium_queue_${state}_items`, combined(all, state, sum)!, { queue })
   yield value('vivarium_queue_oldest_age_seconds', combined(all, 'oldestMs', Math.max)! / 1000, { queue })
-  const takenAt = combined(all, 'takenAt', Math.min) ?? now
+  const takenAt = all.reduce((first, { oldestRun }) => Math.min(first, oldestRun?.since ?? now), now)
   yield value('vivarium_queue_oldest_running_seconds', Math.max(0, now - takenAt) / 1000, { queue })
   const pausedAt = combined(all, 'pausedAt', Math.min)
   // A pause never reads 0, even if the leader's clock is ahead.

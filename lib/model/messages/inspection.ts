@@ -147,6 +147,12 @@ export interface InspectedService {
   readonly hosts: Rows<string>
 }
 
+export interface RunningItem {
+  readonly id: string
+  /** When it was taken. */
+  readonly since: number
+}
+
 export interface InspectedQueue {
   readonly path: string
   readonly waiting: number
@@ -155,8 +161,8 @@ export interface InspectedQueue {
   readonly dead: number
   /** The age of the oldest waiting item, or 0. */
   readonly oldestMs: number
-  /** When the oldest running item was taken. Only a peer reads it. */
-  readonly takenAt?: number | undefined
+  /** The running item that was taken first. */
+  readonly oldestRun?: RunningItem | undefined
   /** Absent unless the queue is paused. */
   readonly pausedAt?: number | undefined
 }
@@ -177,11 +183,19 @@ export type WorkProblem = { readonly path: string } & (
   | { readonly kind: 'no-process' }
 )
 
+/** The oldest running item of a queue, if it has run for too long. */
+export interface StuckItem extends RunningItem {
+  readonly path: string
+  readonly kind: 'stuck'
+}
+
 /** The number of queues and schedules, and the items of all queues. */
 export interface InspectedWork extends Pick<InspectedQueue, 'waiting' | 'running' | 'dead'> {
   readonly queues: number
   readonly schedules: number
   readonly problems: Rows<WorkProblem>
+  /** Apart from `problems`, since the page of release 0.14 fails on an unknown kind. Its members send none. */
+  readonly stuck?: Rows<StuckItem>
 }
 
 /**

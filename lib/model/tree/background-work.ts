@@ -4,11 +4,20 @@
  * The layouts are those of recipes/queue/queue-layout.ts and recipes/schedule/schedule-state.ts.
  */
 import { parseAs } from '../members/member-list.ts'
-import type { InspectedQueue, InspectedSchedule, InspectedWork, WorkProblem } from '../messages/inspection.ts'
+import type {
+  InspectedQueue,
+  InspectedSchedule,
+  InspectedWork,
+  RunningItem,
+  StuckItem,
+  WorkProblem,
+} from '../messages/inspection.ts'
 import { type TalliedState, tallyOf, wholeNumber } from './run-tally.ts'
 
 /** An item or a run is late after this time. docs/monitoring/alerts.yml has the same limit. */
 const LATE_MS = 600_000
+/** A running item is stuck after this time, as in the alert VivariumQueueItemStuck. */
+const STUCK_MS = 1_800_000
 const PROBLEMS_MAX = 10
 const TIME_DIGITS = 15
 const PREFIX_LENGTH = 'entry-PPP-'.length
@@ -49,8 +58,8 @@ export interface QueueContents {
   readonly delayEnds: readonly number[]
   /** Since when the oldest item without a lock has waited. Infinite if there is none. */
   readonly oldest: number
-  /** The `ctime` of the oldest lock of a running item. */
-  readonly takenAt?: number | undefined
+  /** The running item with the oldest lock, and the `ctime` of that. */
+  readonly oldestRun?: RunningItem | undefined
   /** The `ctime` of the znode `paused`, if it exists. */
   readonly pausedAt?: number | undefined
 }
@@ -73,7 +82,7 @@ export function queueFigures(path: string, contents: QueueContents, now: number)
     delayed: delayed - due,
     dead,
     oldestMs: Math.max(0, now - oldest),
-    ...(contents.takenAt !== undefined && { takenAt: contents.takenAt }),
+    ...(contents.oldestRun !== undefined && { oldestRun: contents.oldestRun }),
     ...(contents.pausedAt !== undefined && { pausedAt: contents.pausedAt }),
   }
 }
@@ -108,25 +117,31 @@ export function summarizeWork(
   partial = false,
 ): InspectedWork {
   const problems: WorkProblem[] = []
+  const stuck: StuckItem[] = []
   const items = { waiting: 0, running: 0, dead: 0 }
-  for (const { path, waiting, running, dead, oldestMs, pausedAt } of queues) {
+  for (const { path, waiting, running, dead, oldestMs, oldestRun, pausedAt } of queues) {
     items.waiting += waiting
     items.running += running
     items.dead += dead
     if (pausedAt !== undefined) problems.push({ path, kind: 'paused', count: waiting, since: pausedAt })
     else if (oldestMs > LATE_MS) problems.push({ path, kind: 'backlog', count: waiting, since: now - oldestMs })
     if (dead > 0) problems.push({ path, kind: 'dead-letters', count: dead })
+    if (oldestRun && now - oldestRun.since > STUCK_MS) stuck.push({ path, kind: 'stuck', ...oldestRun })
   }
   for (const { path, consecutiveFailures: count, succeeded, processes, next = now } of schedules) {
     if (count > 0) problems.push({ path, kind: 'failing', count, succeeded })
     if (processes === 0) problems.push({ path, kind: 'no-process' })
     else if (now - next > LATE_MS) problems.push({ path, kind: 'overdue', since: next })
   }
-  const rows = problems.sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path)).slice(0, PROBLEMS_MAX)
+  const firstOf = <Row extends { readonly path: string }>(all: Row[]) => {
+    const rows = all.sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path)).slice(0, PROBLEMS_MAX)
+    return { rows, total: all.length, partial }
+  }
   return {
     queues: queues.length,
     schedules: schedules.length,
     ...items,
-    problems: { rows, total: problems.length, partial },
+    problems: firstOf(problems),
+    stuck: firstOf(stuck),
   }
 }

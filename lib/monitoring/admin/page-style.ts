@@ -119,6 +119,7 @@ tbody tr:hover td { background: var(--well); }
 .actions button { min-height: 1.9rem; padding-block: 0; font-size: 0.9rem; }
 table:has(.actions) th:last-child { text-align: right; }
 td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right: 0; background: var(--card); }
+.item-id { font-size: 0.8rem; }
 .error { color: var(--bad); }
 td .error { min-width: 12rem; white-space: normal; }
 .number { text-align: right; white-space: nowrap; }

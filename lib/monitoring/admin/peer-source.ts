@@ -83,8 +83,12 @@ class PeerSource implements Source {
   }
 
   async #requireServing(): Promise<void> {
-    const { ok, reasons } = await readRenewed(this.#peer, () => this.#peer.health())
-    if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons.join('; ')}`)
+    const { ok, causes } = await readRenewed(this.#peer, () => this.#peer.health())
+    if (ok) return
+    // The overview has the other causes. Several of them may quote the same error of the store.
+    const blocking = causes.filter(cause => cause.blocking)
+    const cause = blocking.find(({ code }) => code.startsWith('store-')) ?? blocking[0]
+    throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${cause?.message}`)
   }
 
   async queryMembers(): Promise<readonly MemberAnswer[]> {

@@ -31,6 +31,7 @@ import {
   type Source,
 } from './source.ts'
 import { StoredMembers } from './stored-members.ts'
+import { ensembleView } from './views/ensemble-view.ts'
 
 export class RemoteMembers implements Source {
   readonly #target: string
@@ -47,6 +48,8 @@ export class RemoteMembers implements Source {
   readonly #members = new Map<string, RemoteMember>()
   /** The client addresses in the last member list that was read, by id. */
   #listed: ReadonlyMap<number, string | undefined> = new Map()
+  /** The store's failure, while the last round has found that it keeps all members from serving. */
+  #outage: Problem | undefined
 
   /** @throws BAD_ARGUMENTS, BAD_OPTIONS */
   constructor(servers: string, options: ConnectOptions, clock: Clock) {
@@ -66,7 +69,9 @@ export class RemoteMembers implements Source {
     }
     const limits = { timeout: CALL_TIMEOUT_MS, connectTimeoutMs: CALL_TIMEOUT_MS }
     const open = (own: ConnectOptions) =>
-      openConnection(servers, { ...limits, ...options, ...own }, { lastList: this.#stored?.list })
+      openConnection(servers, { ...limits, ...options, ...own }, { lastList: this.#stored?.list }).catch(error => {
+        throw this.#withOneCause(error)
+      })
     this.clientOf = author => open({ author, durable: false })
     this.#session = new LazySession(signal => open({ onExpiry: 'renew', signal }))
   }
@@ -79,7 +84,20 @@ export class RemoteMembers implements Source {
     return this.#session.get()
   }
 
+  /** The error of a connection quotes the store's failure once for each server. */
+  #withOneCause(error: unknown): unknown {
+    if (this.#outage === undefined || !hasCode(error, 'CONNECTION_LOSS')) return error
+    return new ZooKeeperError('CONNECTION_LOSS', this.#outage.message, { cause: error })
+  }
+
   async queryMembers(): Promise<readonly MemberAnswer[]> {
+    const answers = await this.#queryMembers()
+    const { verdict, store } = ensembleView(answers, false, this.#clock.wall())
+    this.#outage = verdict === 'down' && store?.blocking ? store : undefined
+    return answers
+  }
+
+  async #queryMembers(): Promise<readonly MemberAnswer[]> {
     const given = await (this.#stored?.query(this.#queryOptions, this.#query.bind(this)) ?? this.#query(this.#servers))
     const found = this.#stored ? [] : await this.#query(await this.#missing(given))
     const queried = new Set([...given, ...found].map(({ status }) => status!.server))

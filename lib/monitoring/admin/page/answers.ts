@@ -73,7 +73,7 @@ export interface EnsembleView {
   readonly name: string | undefined
   readonly readOnly: boolean
   readonly verdict: 'healthy' | 'degraded' | 'down'
-  /** The store's failure, if it stops the fleet, or if the page itself cannot read the store. */
+  /** The store's failure, as a member reports it or as the page itself meets it. */
   readonly store: Problem | undefined
   readonly leader: string | undefined
   readonly epoch: number | undefined
@@ -253,6 +253,8 @@ export interface ScheduleView {
   readonly running: RunView | undefined
   readonly last: RunView | undefined
   readonly next: number | undefined
+  /** When a run was asked for that has not begun yet. */
+  readonly requestedAt: number | undefined
   /** The process that starts the next run, and how many can. */
   readonly leader: string | undefined
   readonly processes: number
@@ -281,16 +283,31 @@ export interface LetterView {
   readonly since: number
 }
 
-export interface LettersView extends Paged<LetterView> {
+export interface ItemSearch {
+  /** How many values were searched, and how many items the list has. */
+  readonly searched: number
+  readonly of: number
+  /** The state of the item with exactly this key or id, if it is in another list. */
+  readonly elsewhere: 'waiting' | 'delayed' | 'running' | 'dead' | undefined
+}
+
+/** A page of the items of one queue in one state. */
+export interface QueuePage<Row> extends Paged<Row> {
   /** Undefined if the path is no queue. */
   readonly queue: QueueView | undefined
+  /** Undefined without a filter. */
+  readonly search: ItemSearch | undefined
 }
+
+export type LettersView = QueuePage<LetterView>
 
 export interface ItemView extends Pick<LetterView, 'id' | 'path' | 'taker'> {
   /** Tells it from a later put of its key. */
   readonly revision: string
   /** The start of its value. */
   readonly value: string
+  /** The item is running, and `value` is that of a later put, which runs next. */
+  readonly hasLaterPut: boolean
   readonly lastError: string
   readonly deliveries: number
   readonly putAt: number
@@ -299,10 +316,7 @@ export interface ItemView extends Pick<LetterView, 'id' | 'path' | 'taker'> {
   readonly takenAt: number | undefined
 }
 
-export interface ItemsView extends Pick<LettersView, 'queue'> {
-  readonly rows: readonly ItemView[]
-  readonly hasMore: boolean
-}
+export type ItemsView = QueuePage<ItemView>
 
 export interface LimitView {
   readonly path: string

@@ -105,11 +105,18 @@ export class Frame {
     update(this.#state, badge('plain', 'State unknown'))
   }
 
-  /** @param failure undefined if `about` works again. */
+  /**
+   * Each cause is shown once, so a failure that quotes the store's is left out.
+   * @param failure undefined if `about` works again.
+   */
   showFailure(about: string, failure: Failure | undefined): void {
     if (failure === undefined) this.#failed.delete(about)
     else this.#failed.set(about, failure)
-    const different = new Map([...this.#failed.values()].map(each => [each.message, each]))
+    const store = this.#failed.get('store')
+    const shown = [...this.#failed.values()].filter(
+      each => !store || each === store || !each.message.includes(store.message),
+    )
+    const different = new Map(shown.map(each => [each.message, each]))
     update(this.#failures, [...different.values()].map(failureNote))
   }
 

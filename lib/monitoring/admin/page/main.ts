@@ -10,9 +10,9 @@ import { closeDialogs } from './dialog.ts'
 import { guardingClicks } from './dom.ts'
 import { electionsScreen } from './elections-screen.ts'
 import { Frame, showSignIn } from './frame.ts'
+import { queuesOrListScreen } from './item-screens.ts'
 import { sessionsScreen, watchesScreen } from './list-screen.ts'
-import { overviewScreen } from './overview-screen.ts'
-import { queuesScreen } from './queue-screens.ts'
+import { overviewScreen, problemsIn } from './overview-screen.ts'
 import { limitsScreen, locksScreen, schedulesScreen, servicesScreen } from './recipe-screens.ts'
 import { currentRoute, hrefOf, type Screen, type Update } from './route.ts'
 import { settingsScreen } from './settings-screen.ts'
@@ -26,7 +26,7 @@ const screens = new Map<string, readonly [title: string, make: () => Screen]>([
   ['settings', ['Settings', settingsScreen]],
   ['locks', ['Leaders and locks', locksScreen]],
   ['schedules', ['Schedules', schedulesScreen]],
-  ['queues', ['Queues', queuesScreen]],
+  ['queues', ['Queues', queuesOrListScreen]],
   ['limits', ['Rate limits', limitsScreen]],
   ['tree', ['Tree', keptTree]],
   ['sessions', ['Sessions', sessionsScreen]],
@@ -94,7 +94,7 @@ function connect(): void {
         around.showLiveness('Live')
         around.showFailure('live', undefined)
         if (name === 'work')
-          around.showWorkProblems(failure === undefined ? (view as InspectedWork).problems.total : undefined)
+          around.showWorkProblems(failure === undefined ? problemsIn(view as InspectedWork) : undefined)
         if (name === 'work' && !screen.views.includes(name)) return
         const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
         around.showFailure(name, isShownByScreen ? undefined : failure)

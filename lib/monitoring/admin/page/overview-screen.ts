@@ -1,6 +1,6 @@
 /** The overview: whether all is well, what one more failure would do, and the same facts about each member. */
 
-import type { InspectedWork, WorkProblem } from '../../../model/messages/inspection.ts'
+import type { InspectedWork, StuckItem, WorkProblem } from '../../../model/messages/inspection.ts'
 import type { CrashView, EnsembleView, MemberView, Problem } from './answers.ts'
 import { type Content, h, update } from './dom.ts'
 import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.ts'
@@ -31,7 +31,7 @@ export function overviewScreen(): Screen {
   let work: InspectedWork | undefined
   const drawVerdict = (): void => {
     if (ensemble === undefined) return
-    const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work?.problems.total), riskCard(ensemble))
+    const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work && problemsIn(work)), riskCard(ensemble))
     update(
       verdict,
       cards,
@@ -50,7 +50,7 @@ export function overviewScreen(): Screen {
     fail(name) {
       if (name !== 'work') return false
       // A problem stays until a read shows that it is gone.
-      if (work?.problems.total === 0) work = undefined
+      if (work && problemsIn(work) === 0) work = undefined
       drawVerdict()
       // The verdict already says why the tree cannot be read.
       return ensemble === undefined || ensemble.verdict === 'down'
@@ -70,6 +70,8 @@ export function overviewScreen(): Screen {
     },
   }
 }
+
+export const problemsIn = ({ problems, stuck }: InspectedWork) => problems.total + (stuck?.total ?? 0)
 
 function verdictCard(tone: Tone, question: string, answer: string, detail: string): Content {
   const content = [h('h2', {}, question), h('p', { class: 'answer' }, answer), h('p', {}, detail)]
@@ -152,8 +154,9 @@ function crashNote(crashes: readonly CrashView[]): Content {
 }
 
 /** The totals of queues and schedules, and each problem with a link to its screen. */
-function workCard({ queues, schedules, waiting, running, dead, problems }: InspectedWork): Content {
-  const { rows, total, partial } = problems
+function workCard(work: InspectedWork): Content {
+  const { queues, schedules, waiting, running, dead, problems, stuck } = work
+  const [rows, total, partial] = [[...(stuck?.rows ?? []), ...problems.rows], problemsIn(work), problems.partial]
   if (queues + schedules === 0 && !partial) return undefined
   return card(
     h('h2', {}, 'Queues and schedules'),
@@ -167,10 +170,20 @@ function workCard({ queues, schedules, waiting, running, dead, problems }: Inspe
   )
 }
 
-function describe(problem: WorkProblem): readonly [href: string, title: string, detail: Content] {
+function describe(problem: WorkProblem | StuckItem): readonly [href: string, title: string, detail: Content] {
   const { path } = problem
   const schedule = hrefOf('schedules', { filter: path })
   switch (problem.kind) {
+    case 'stuck': {
+      const detail = [
+        'is still running the item ',
+        typed(problem.id),
+        ', which was taken ',
+        relativeTime(problem.since),
+        '.',
+      ]
+      return [hrefOf('queues', { path, status: 'running' }), 'stuck', detail]
+    }
     case 'dead-letters':
       return [hrefOf('queues', { path }), 'dead letters', `has given up on ${counted(problem.count, 'item')}.`]
     case 'paused': {

@@ -182,8 +182,11 @@ export function schedulesScreen(): Screen {
   return screen
 }
 
-function showTriggerDialog({ path, running, last }: ScheduleView): void {
-  const effect = h('p', {}, 'If the job is running, this run follows it. The regular runs go on.')
+function showTriggerDialog({ path, running, last, requestedAt }: ScheduleView): void {
+  const effect = [
+    h('p', {}, 'If the job is running, this run follows it. The regular runs go on.'),
+    requestedAt !== undefined && h('p', {}, 'A requested run is waiting already. Until it begins, this adds none.'),
+  ]
   const change = { name: 'trigger', parameters: { path, after: `${(running ?? last)?.began ?? 0}` } } as const
   showDialog(['Run ', typed(path), ' now?'], effect, {
     verb: 'Run it',
@@ -194,14 +197,22 @@ function showTriggerDialog({ path, running, last }: ScheduleView): void {
   })
 }
 
-function scheduleRow({ path, cron, timeZone, running, last, next, leader, processes }: ScheduleView): Content[] {
+function scheduleRow(schedule: ScheduleView): Content[] {
+  const { path, cron, timeZone, running, last, next, requestedAt, leader, processes } = schedule
   const state = processes > 0 ? badge('info', 'running') : badge('bad', 'interrupted')
   const others = processes > 1 && soft(`${count(processes - 1)} more can take over`)
   return [
     pathLink(path),
     cron === 'off' ? badge('plain', 'switched off') : [h('p', {}, typed(cron)), soft(h('bdi', {}, timeZone))],
     [running && runOf(running, state), last && runOf(last), !running && !last && 'none yet'],
-    next === undefined ? NONE : [h('p', {}, relativeTime(next)), soft(time(next))],
+    [
+      requestOf(schedule),
+      next !== undefined && [
+        h('p', {}, requestedAt !== undefined && 'regular run ', relativeTime(next)),
+        soft(time(next)),
+      ],
+      next === undefined && requestedAt === undefined && NONE,
+    ],
     leader === undefined ? badge('bad', 'no process') : [h('p', {}, typed(leader)), others],
     h(
       'div',
@@ -209,6 +220,12 @@ function scheduleRow({ path, cron, timeZone, running, last, next, leader, proces
       leader !== undefined && cron !== 'off' && action('Run now', 'trigger', path),
     ),
   ]
+}
+
+function requestOf({ requestedAt, running, leader }: ScheduleView): Content {
+  if (requestedAt === undefined) return undefined
+  const why = leader === undefined ? 'It waits for a process.' : running && 'It waits for the current run.'
+  return [h('p', {}, badge('info', 'requested'), ' ', relativeTime(requestedAt)), why && soft(why)]
 }
 
 function runOf({ began, tookMs, attempt, by, outcome, error }: RunView, state?: Content): Content {

@@ -29,6 +29,8 @@ export interface Write {
   done(changed: Changed): void
   /** Offers another change, such as one that replaces the newer value. If it has none, the failure is shown. */
   conflict?(failure: Failure): Promise<boolean>
+  /** What to show in place of this failure's code and message, if anything. */
+  explain?(failure: Failure): Content
 }
 
 export class Writer {
@@ -139,16 +141,19 @@ export class Writer {
     }
   }
 
+  /** It says first whether the change is made, and then why not. */
   async #showFailure(change: Change, failure: Failure): Promise<void> {
-    const show = (shown: Failure) => replace(this.element, h('div', { role: 'alert' }, failureNote(shown)))
+    const show = (shown: Failure) =>
+      replace(this.element, h('div', { role: 'alert' }, this.#write.explain?.(shown) || failureNote(shown)))
     if (failure.verdict !== undefined) this.#showVerdict(change, failure.verdict)
     else if (!CONFLICTS.includes(failure.code)) show(failure)
     else await this.#showConflict(change, failure, show).catch(show)
-    if (failure.isInDoubt)
-      this.element.append(note('warn', 'The change may have taken effect.', 'It is safe to try it again.'))
-    else if (this.isInDoubt)
-      this.element.append(note('warn', 'This attempt has changed nothing.', 'The one before may have taken effect.'))
-    else if (failure.verdict === undefined) this.element.append(soft('The change is not made.'))
+    const outcome = failure.isInDoubt
+      ? note('warn', 'The change may have taken effect.', 'It is safe to try it again.')
+      : this.isInDoubt
+        ? note('warn', 'This attempt has changed nothing.', 'The one before may have taken effect.')
+        : h('p', {}, h('strong', {}, 'The change is not made.'))
+    this.element.prepend(outcome)
   }
 
   async #showConflict(change: Change, failure: Failure, show: (failure: Failure) => void): Promise<void> {

@@ -10,6 +10,7 @@ import { memberOf } from '../../../recipes/groups/group.ts'
 import { deliveriesOf, QueueLayout } from '../../../recipes/queue/queue-layout.ts'
 import { countAt, spentIn, TOKENS, tokenRecord } from '../../../recipes/rate-limiter/token-record.ts'
 import { cronTimes } from '../../../recipes/schedule/cron-times.ts'
+import { REQUEST } from '../../../recipes/schedule/requested-run.ts'
 import { readState, type SavedState } from '../../../recipes/schedule/schedule-state.ts'
 import type {
   InstanceView,
@@ -21,6 +22,7 @@ import type {
   ScheduleView,
   ServiceView,
 } from '../page/answers.ts'
+import { searchItems } from './item-search.ts'
 import { lockView } from './lock-view.ts'
 import { readFound } from './recipe-search.ts'
 import {
@@ -98,12 +100,13 @@ export async function queueView(reads: TreeReads, path: string): Promise<QueueVi
   return { path, waiting, inProgress: running, delayed, dead, pausedAt, upTo: contents.upTo }
 }
 
-export async function lettersView(reads: TreeReads, path: string, offset: number): Promise<LettersView> {
+export async function lettersView(reads: TreeReads, path: string, offset: number, text: string): Promise<LettersView> {
   const layout = new QueueLayout(path)
-  const [queue, ids] = await Promise.all([queueView(reads, path), namesAt(reads, layout.dead)])
+  const [queue, all] = await Promise.all([queueView(reads, path), namesAt(reads, layout.dead)])
+  const { ids, search } = await searchItems(reads, layout, all, text)
   const page = pageIn(ids, offset, LETTERS_A_PAGE)
   const letters = await Promise.all(page.rows.map(id => letterView(reads, layout, id)))
-  return { ...page, queue, rows: letters.filter(letter => letter !== undefined) }
+  return { ...page, queue, search, rows: letters.filter(letter => letter !== undefined) }
 }
 
 async function letterView({ zk }: TreeReads, layout: QueueLayout, id: string): Promise<LetterView | undefined> {
@@ -132,10 +135,14 @@ export async function schedulesView(reads: TreeReads, filter: string): Promise<R
     const state = readState(new TextDecoder().decode(saved?.value))
     if (typeof state?.cron !== 'string') return undefined
     const [cron, timeZone] = [shortened(state.cron), shortened(state.timeZone)]
-    const election = await lockView(reads, joinPath(path, 'leader'), 1)
+    const [election, request] = await Promise.all([
+      lockView(reads, joinPath(path, 'leader'), 1),
+      ifReadable(reads.zk.exists(joinPath(path, REQUEST))),
+    ])
     return {
       ...{ path, cron, timeZone, running: runView(state.running), last: runView(state.last) },
       next: nextRun(cron, timeZone, reads.now),
+      requestedAt: request?.ctime,
       leader: election?.holders.rows[0]?.name,
       processes: election === undefined ? 0 : election.holders.total + election.waiters.total,
     }

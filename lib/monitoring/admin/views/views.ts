@@ -156,10 +156,10 @@ function treeReader(name: string, query: URLSearchParams, filter: string): (read
     case 'limits':
       return reads => limitsView(reads, filter)
     case 'items':
-      return itemsReader(query)
+      return itemsReader(query, offset)
     case 'letters': {
       const path = pathIn(query)
-      return reads => lettersView(reads, path, offset)
+      return reads => lettersView(reads, path, offset, query.get('filter') ?? '')
     }
     case 'branches': {
       const open = branchesIn(query)

@@ -1,10 +1,16 @@
 /** Queues and schedules as a client reads them. The overview uses this where no peer answers from its own tree. */
 import { formatId } from '../../../model/ids.ts'
-import type { InspectedQueue, InspectedSchedule, InspectedWork } from '../../../model/messages/inspection.ts'
+import type {
+  InspectedQueue,
+  InspectedSchedule,
+  InspectedWork,
+  RunningItem,
+} from '../../../model/messages/inspection.ts'
 import {
   dueTimeOf,
   endOfDelay,
   isPutBefore,
+  itemOfDelay,
   numberOf,
   type QueueContents,
   queueFigures,
@@ -18,6 +24,7 @@ import { readFound } from './recipe-search.ts'
 import { ifReadable, namesAt, type TreeReads } from './tree-reads.ts'
 
 const READ_MAX = 200
+const LOCKS_AT_ONCE = 50
 /** The names of a longer folder may not fit into one answer. */
 const LISTED_MAX = 10_000
 
@@ -54,7 +61,26 @@ async function queueAt(reads: TreeReads, path: string): Promise<InspectedQueue |
   if (contents === undefined) return undefined
   const isListed = contents.entries > contents.taken && contents.entries <= LISTED_MAX
   const oldest = isListed ? await oldestIn(reads, new QueueLayout(path)) : contents.oldest
-  return queueFigures(path, { ...contents, oldest }, reads.now)
+  const hasRun = contents.taken > contents.delayed + contents.dead && contents.taken <= LISTED_MAX
+  const oldestRun = hasRun ? await oldestRunIn(reads, new QueueLayout(path)) : undefined
+  return queueFigures(path, { ...contents, oldest, oldestRun }, reads.now)
+}
+
+/** The names tell which locks are those of parked items, so only the others are read. */
+async function oldestRunIn(reads: TreeReads, layout: QueueLayout): Promise<RunningItem | undefined> {
+  const parked = new Set([
+    ...(await namesAt(reads, layout.dead)),
+    ...(await namesAt(reads, layout.delayed)).map(itemOfDelay),
+  ])
+  const ids = (await namesAt(reads, layout.taken)).filter(id => !parked.has(id))
+  let oldest: RunningItem | undefined
+  while (ids.length > 0) {
+    const some = ids.splice(0, LOCKS_AT_ONCE)
+    const locks = await Promise.all(some.map(id => ifReadable(reads.zk.exists(layout.lock(id)))))
+    for (const [at, lock] of locks.entries())
+      if (lock?.ephemeralOwner && (!oldest || lock.ctime < oldest.since)) oldest = { id: some[at]!, since: lock.ctime }
+  }
+  return oldest
 }
 
 async function oldestIn(reads: TreeReads, layout: QueueLayout): Promise<number> {
