@@ -4,6 +4,7 @@ import type {
   CandidateZnode,
   ConsumerList,
   ConsumerState,
+  Finding,
   Instance,
   TypedText,
   Verdict,
@@ -18,11 +19,13 @@ import {
   type ChangedZnode,
   concerns,
   isAwaited,
+  linesOf,
   subjectOf,
   unusedByAll,
+  warningsOfLeftOut,
   whereUnused,
 } from './confirmation.ts'
-import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
+import { acrossConnections, askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
 
 /** In Base64, it must fit into a frame between members. */
 const CANDIDATE_KIB_MAX = 350
@@ -36,6 +39,8 @@ export interface ProposedZnode extends ChangedZnode {
 
 export interface CheckedChange extends Verdict {
   readonly instances: readonly Instance[]
+  /** An instance refuses because the change would drop defaults of its schema. */
+  readonly hasDrops?: true
   /** The server of this session knows no checks. */
   readonly cannotAsk?: true
 }
@@ -43,6 +48,10 @@ export interface CheckedChange extends Verdict {
 interface CheckOptions extends AwaitOptions {
   /** The result of `listConsumers`, if the caller has asked for it beside a fresh read. */
   readonly present?: ConsumerList
+  /** The keys below `path` that the change replaces, so that they may lose the schema's defaults. '' is all of it. */
+  readonly replaced?: readonly string[] | undefined
+  /** If any instance answers, those that do not are only warnings. @default false */
+  readonly skipUnanswered?: boolean | undefined
 }
 
 /**
@@ -58,8 +67,15 @@ export async function checkChange(
 ): Promise<CheckedChange> {
   const znodes = proposed.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
   try {
-    const { instances, watchers } = await answersTo(zk, path, znodes, options)
-    return { instances, ...verdictOf(instances, serverPathOf(zk, path), znodes, watchers) }
+    const { instances: all, watchers, leftOut } = await answersTo(zk, path, znodes, options)
+    const skipped = options.skipUnanswered && !all.every(isAwaited) ? all.filter(isAwaited) : []
+    const instances = all.filter(each => !skipped.includes(each))
+    const verdict = verdictOf(instances, serverPathOf(zk, path), znodes, watchers)
+    const warnings = [...verdict.warnings, ...leftOut, ...skipped.flatMap(whyUnanswered)]
+    const hasDrops = instances.some(({ consumers }) =>
+      consumers.some(({ findings }) => findings.some(one => one.drops)),
+    )
+    return { ...verdict, instances, warnings, ...(hasDrops && { hasDrops }) }
   } catch (error) {
     if (!hasCode(error, 'UNIMPLEMENTED') && !hasCode(error, 'DATA_TOO_LARGE')) throw error
     const unchecked = { instances: [], refusals: [], unanswered: [(error as Error).message], unused: [], warnings: [] }
@@ -73,24 +89,39 @@ async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnod
   const follows = (consumer: ConsumerState) => znodes.some(znode => isWithin(znode.path, consumer.path))
   const id = `${random.uint32()}-${random.uint32()}`
   // This fails at Apache ZooKeeper, which could log the path that has the candidate.
-  const present =
-    options.present ?? (await Promise.all([zk.sync('/', { signal }), listConsumers(zk, path, { signal })]))[1]
+  const listed = () => Promise.all([zk.sync('/', { signal }), listConsumers(zk, path, { signal })])
+  const present = options.present ?? (await acrossConnections(listed))[1]
   const since = lastZxidSeen()
   const isFollowed = present.instances.some(each => each.silence !== undefined || each.consumers.some(follows))
-  if (!isFollowed) return { instances: [], watchers: present.watchers }
+  if (!isFollowed) return { instances: [], watchers: present.watchers, leftOut: warningsOfLeftOut(present.leftOut) }
   const question = { id, candidate: candidateOf(znodes) }
+  const replaced = options.replaced?.map(key => fullKey(serverPathOf(zk, path), key)) ?? []
+  const answerOf = (consumer: ConsumerState): ConsumerState => ({
+    ...consumer,
+    findings: consumer.findings.flatMap(each => withoutReplaced(each, consumer.path, replaced)),
+    isCurrent: consumer.question !== 'open',
+  })
   const refusing = new Map<string, Instance>()
   const round = async (): Promise<ConsumerList> => {
     const list = await askConsumers(zk, path, question, { since, signal })
-    const instances = list.instances.map(each => ({
-      ...each,
-      consumers: each.consumers.filter(follows).map(one => ({ ...one, isCurrent: one.question !== 'open' })),
-    }))
-    // A refusal stands if its instance stops, because the next one of that service would refuse too.
+    const instances = list.instances.map(each => ({ ...each, consumers: each.consumers.filter(follows).map(answerOf) }))
+    // A refusal stands even if its instance then goes silent, and is skipped.
     for (const each of instances) if (notesOf(each, 'refused', znodes).length > 0) refusing.set(each.id, each)
     return { ...list, instances: [...instances.filter(each => !refusing.has(each.id)), ...refusing.values()] }
   }
   return awaitAnswers(zk, round, () => true, options)
+}
+
+/** A key with the names of its znode before it, and a dot after each name. @example fullKey('/a', 'b') // '.a.b.' */
+export function fullKey(path: string, key = ''): string {
+  return `${path === '/' ? '' : path.replaceAll('/', '.')}.${key && `${key}.`}`
+}
+
+/** @param replaced as `fullKey` gives them */
+function withoutReplaced(finding: Finding, path: string, replaced: readonly string[]): Finding[] {
+  const isReplaced = (key: string) => replaced.some(each => fullKey(path, key).startsWith(each))
+  if (finding.drops === undefined) return [finding]
+  return isReplaced(finding.name) || finding.drops.every(isReplaced) ? [] : [finding]
 }
 
 /** Why a change has not passed its check. Empty if it has. */
@@ -125,7 +156,7 @@ function verdictOf(
   znodes: readonly ChangedZnode[],
   watchers: number,
 ): Verdict {
-  const notes = (kind: string) => instances.flatMap(each => notesOf(each, kind, znodes))
+  const notes = (kind: string) => linesOf(instances, each => notesOf(each, kind, znodes))
   const unanswered = [...instances.flatMap(whyUnanswered), ...notes('unreadable')]
   const consumers = instances.flatMap(each => each.consumers)
   // A schema never sees a value that is overridden, so that is no check of it.
@@ -157,11 +188,11 @@ export function whyUnanswered(instance: Instance): string[] {
 /** The answered findings of one kind that concern the change. */
 function notesOf(instance: Instance, kind: string, znodes: readonly ChangedZnode[]): string[] {
   const isOfField = kind === 'overridden'
-  const notes = instance.consumers
+  return instance.consumers
     .flatMap(({ question, findings }) => (question === 'answered' ? findings : []))
     .filter(finding => finding.kind === kind)
     .filter(
       finding => !isOfField || znodes.some(({ path, fields }) => fields.some(one => concerns(finding, path, one))),
     )
-  return [...new Set(notes.map(finding => `${subjectOf(instance)} ${noteOf(finding)}`))]
+    .map(noteOf)
 }

@@ -1,4 +1,7 @@
-/** Waits until the instances that follow a path have applied a change. In doubt, a change is not confirmed. */
+/**
+ * Waits until the instances that follow a path have applied a change. In doubt, a change is not confirmed.
+ * An instance counts while it has a session (W24). If it stops, its last answer stands.
+ */
 import { ZooKeeperError } from '../../model/errors.ts'
 import {
   type ConsumerList,
@@ -14,13 +17,14 @@ import type { Client } from '../client.ts'
 import { internalsOf } from '../session/client-internals.ts'
 import { jsonReading } from '../settings/readings.ts'
 import { isPlainObject } from '../values/frozen.ts'
-import { listConsumers, noteOf, serverPathOf } from './consumer-list.ts'
+import { acrossConnections, listConsumers, noteOf, serverPathOf, whyLeftOut } from './consumer-list.ts'
 
 /** Most instances answer at once. */
 const FIRST_POLL_MS = 2
 const POLL_MS = 150
 /** An instance that leaves sooner has stopped. One that leaves after this long without an answer may be frozen. */
 const LEAVE_MS = 1000
+const NAMES_SHOWN = 10
 
 export interface ChangedZnode {
   readonly path: string
@@ -42,7 +46,12 @@ export interface Confirmation {
   /** Why the change is not confirmed. Empty if it is. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
+  /** A line for each instance that has no session, and may still use the old values. */
+  readonly leftOut: readonly string[]
 }
+
+type Answers = Pick<ConsumerList, 'instances' | 'watchers' | 'ended'> & Pick<Confirmation, 'leftOut'>
+type Objections = Pick<Confirmation, 'problems' | 'warnings'>
 
 export interface AwaitOptions {
   readonly timeoutMs: number
@@ -69,11 +78,11 @@ export async function confirmChange(
   const change = { ...given, path: serverPathOf(zk, given.path), znodes }
   const round = () => listConsumers(zk, given.path, { since: given.zxid, signal })
   const follows = ({ path }: ConsumerState) => change.isRecursive || isWithin(change.path, path)
-  const { instances, watchers, ended } = await awaitAnswers(zk, round, follows, options)
+  const { instances, watchers, ended, leftOut } = await awaitAnswers(zk, round, follows, options)
   const { problems, warnings } = verdictOf(instances, change, watchers, mayBeUnused)
-  const verdict = { instances, problems, warnings: [...warnings, ...warningsOfEnded(change.path, ended)] }
+  const verdict = { instances, leftOut, problems, warnings: [...warnings, ...warningsOfEnded(change.path, ended)] }
   // The reads follow the sync in their session.
-  const [, isInTree] = await Promise.all([zk.sync('/', { signal }), isStillInTree()])
+  const [, isInTree] = await acrossConnections(() => Promise.all([zk.sync('/', { signal }), isStillInTree()]))
   if (isInTree) return verdict
   return { ...verdict, problems: [`a later change of ${change.path} has replaced this one`] }
 }
@@ -84,10 +93,11 @@ export async function awaitAnswers(
   round: () => Promise<ConsumerList>,
   follows: (consumer: ConsumerState) => boolean,
   { timeoutMs, signal, onRound }: AwaitOptions,
-): Promise<Pick<ConsumerList, 'instances' | 'watchers' | 'ended'>> {
+): Promise<Answers> {
   const { clock } = internalsOf(zk)
   const deadline = clock.now() + timeoutMs
   const awaited = new Map<string, { instance: Instance; since: number; until: number }>()
+  const answered = new Map<string, Instance>()
   for (let polls = 0; ; await pause(clock, backOff(polls++, FIRST_POLL_MS, POLL_MS), signal)) {
     const since = clock.now()
     const list = await round().catch(error => {
@@ -99,13 +109,23 @@ export async function awaitAnswers(
     onRound?.([...open.values()])
     for (const [id, instance] of open) awaited.set(id, { instance, since, ...awaited.get(id), until: clock.now() })
     for (const id of [...list.uninvolved, ...list.instances.map(({ id }) => id)]) if (!open.has(id)) awaited.delete(id)
+    for (const each of instances) if (!open.has(each.id)) answered.set(each.id, each)
     // A silent member prolongs a round, and the answers of the others are from its start.
     if (open.size > 0 && since < deadline) continue
     const dropped = [...awaited.values()]
       .filter(({ instance, since, until }) => !open.has(instance.id) && until - since >= LEAVE_MS)
-      .map(({ instance }) => ({ ...instance, consumers: [], silence: 'the fleet has dropped it meanwhile' }))
-    return { instances: [...instances, ...dropped], watchers: list.watchers, ended: list.ended }
+      .map(({ instance }) => ({ ...instance, silence: 'it did not answer until its session ended' }))
+    const listed = new Set(instances.map(({ id }) => id))
+    // The next instance of that service would give the same answer.
+    const stopped = [...answered.values()].filter(({ id }) => !listed.has(id))
+    const leftOut = warningsOfLeftOut([...dropped, ...(list.leftOut ?? [])])
+    return { instances: [...instances, ...stopped], watchers: list.watchers, ended: list.ended, leftOut }
   }
+}
+
+export function warningsOfLeftOut(members: ConsumerList['leftOut'] = []): string[] {
+  const distinct = new Map(members.map(each => [each.name, each]))
+  return Array.from(distinct.values(), each => `${subjectOf(each)} is left out: ${whyLeftOut(each.silence)}`)
 }
 
 /** These are only warnings, because the application may have replaced such settings without closing them. */
@@ -115,6 +135,26 @@ export function warningsOfEnded(path: string, members: ConsumerList['ended'] = [
 
 export function subjectOf({ service, name }: Instance): string {
   return service === undefined ? name : `${service} at ${name}`
+}
+
+/** One line for each distinct note, with the instances that have it. */
+export function linesOf(instances: readonly Instance[], notesOf: (instance: Instance) => string[]): string[] {
+  const notes = instances.flatMap(instance => [...new Set(notesOf(instance))].map(note => ({ instance, note })))
+  return Array.from(
+    Map.groupBy(notes, each => each.note),
+    ([note, all]) => `${subjectOfAll(all.map(each => each.instance))} ${note}`,
+  )
+}
+
+/** Such as `orders at web-1, web-2`, or `each of gateway at web-1 and orders at web-2`. */
+function subjectOfAll(instances: readonly Instance[]): string {
+  const distinct = [...new Map(instances.map(each => [subjectOf(each), each])).values()]
+  const subjects = [...Map.groupBy(distinct.slice(0, NAMES_SHOWN), each => each.service)].flatMap(([service, all]) => {
+    const names = all.map(({ name }) => name)
+    return service === undefined ? names : `${service} at ${names.join(', ')}`
+  })
+  if (distinct.length > NAMES_SHOWN) subjects.push(`${distinct.length - NAMES_SHOWN} more`)
+  return subjects.length === 1 ? subjects[0]! : `each of ${subjects.join(' and ')}`
 }
 
 export function isAwaited({ silence, consumers }: Instance): boolean {
@@ -127,25 +167,18 @@ function concerned({ instances }: ConsumerList, follows: (consumer: ConsumerStat
     .filter(({ consumers, silence }) => consumers.length > 0 || silence !== undefined)
 }
 
-function verdictOf(
-  instances: readonly Instance[],
-  change: Change,
-  watchers: number,
-  mayBeUnused: boolean,
-): Confirmation {
-  const problems = instances.flatMap(instance => {
+function verdictOf(instances: readonly Instance[], change: Change, watchers: number, mayBeUnused: boolean): Objections {
+  const problems = linesOf(instances, instance => {
     const { silence = 'it has not reported this change', consumers } = instance
-    const subject = subjectOf(instance)
-    if (isAwaited(instance)) return `${subject} did not answer: ${silence}`
-    const findings = consumers.flatMap(({ findings }) => findings.filter(each => blocks(each, change)))
-    return findings.map(each => `${subject} ${noteOf(each)}`)
+    if (isAwaited(instance)) return [`did not answer: ${silence}`]
+    return consumers.flatMap(({ findings }) => findings.filter(each => blocks(each, change))).map(noteOf)
   })
   const warnings = watchers > 0 ? [`other clients watch ${change.path}, and cannot confirm a change: ${watchers}`] : []
-  if (instances.some(isAwaited)) return { instances, problems, warnings }
+  if (instances.some(isAwaited)) return { problems, warnings }
   const consumers = instances.flatMap(each => each.consumers)
   const unused = whereUnused(change, consumers, ['unused'])
-  if (mayBeUnused) return { instances, problems, warnings: [...warnings, ...unused.warnings, ...unused.problems] }
-  return { instances, problems: [...problems, ...unused.problems], warnings: [...warnings, ...unused.warnings] }
+  if (mayBeUnused) return { problems, warnings: [...warnings, ...unused.warnings, ...unused.problems] }
+  return { problems: [...problems, ...unused.problems], warnings: [...warnings, ...unused.warnings] }
 }
 
 /** The paths of a change that no consumer follows, and the fields for which each has a finding of these kinds. */
@@ -153,7 +186,7 @@ export function whereUnused(
   change: Pick<Change, 'path' | 'znodes'>,
   consumers: readonly ConsumerState[],
   kinds: readonly Finding['kind'][],
-): Omit<Confirmation, 'instances'> {
+): Objections {
   const problems: string[] = []
   const warnings: string[] = []
   const consumersOf = (znode: ChangedZnode) => consumers.filter(({ path }) => isWithin(znode.path, path))

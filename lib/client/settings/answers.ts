@@ -3,18 +3,27 @@
  * Only the question for values gets any, and never a secret or the text of a variable.
  */
 import { stringifyWith } from '../../model/json-form.ts'
-import type { SettingKey } from '../../model/messages/consumers.ts'
+import type { Finding, SettingKey } from '../../model/messages/consumers.ts'
 import type { Candidate } from '../mirror/candidate.ts'
 import type { MirrorAnswer } from '../session/client-internals.ts'
 import { isPlainObject, isSameValue } from '../values/frozen.ts'
-import { putEnvironment, type Variable } from './environment.ts'
-import type { Naming } from './file-znodes.ts'
-import { mistypedLists, overrides, refusals, refusedZnodes, unusedKeys } from './findings.ts'
-import { MergedSources, valueAt } from './merged-sources.ts'
+import { mergeSources, type Sources } from './all-sources.ts'
+import { DeclaredKeys } from './declared-keys.ts'
+import {
+  lostDefaults,
+  mistypedLists,
+  overrides,
+  refusals,
+  refusedDrops,
+  refusedZnodes,
+  unusedKeys,
+} from './findings.ts'
+import { MergedSources, sourceOf, valueAt } from './merged-sources.ts'
 import { typeNameOf } from './readings.ts'
 import { HIDDEN, type Secrets, textsOf } from './secrets.ts'
+import { droppedByChange } from './section-defaults.ts'
 import { typesOf } from './text-types.ts'
-import { type Content, putTree } from './tree-source.ts'
+import type { Content } from './tree-source.ts'
 import { validateMerged } from './validation.ts'
 
 const VALUE_LENGTH_MAX = 1000
@@ -23,50 +32,52 @@ const QUOTE_LENGTH = 4
 /** The same for the variables of the whole process, many of which are short words. */
 const VARIABLE_QUOTE_LENGTH = 8
 
-export interface Sources extends Naming {
-  readonly path: string
-  readonly secrets: Secrets
-  readonly putDefaults: (given: MergedSources) => void
-  readonly variables: readonly Variable[]
-}
-
 interface InUse {
   readonly value: unknown
   readonly given: MergedSources
+  readonly unused: readonly Finding[]
 }
 
 /** Throws what the schema throws. */
 export function answerOf(candidate: Candidate<Content>, inUse: InUse, sources: Sources): MirrorAnswer {
-  const { schema, secrets, putDefaults, variables } = sources
+  const { schema, secrets } = sources
   const { changes, texts } = candidate
   if (changes.size + texts.length === 0) {
     const shown = candidate.wantsValues ? shownValues(inUse, secrets) : undefined
-    return { findings: [], keys: keysOf(inUse.value, [], inUse.given, sources, shown) }
+    const keys = keysOf(inUse.value, [], inUse.given, sources, shown)
+    return { findings: [], keys, inputKeys: candidate.wantsValues ? undefined : inputKeysOf(inUse, sources) }
   }
   const tree = candidate.tree()
-  const merge = () => {
-    const given = new MergedSources()
-    putDefaults(given)
-    const errors = putTree(given, tree, sources)
-    putEnvironment(given, variables, schema)
-    return { given, errors }
-  }
   const defaults = typingDefaults(sources)
   if (texts.length > 0) {
-    const context = { schema, settings: inUse.value, merge: () => merge().given, defaults }
-    return { findings: [], types: typesOf(texts, context) }
+    const merge = () => {
+      const { given, completed } = mergeSources(tree, sources)
+      completed()
+      return given
+    }
+    return { findings: [], types: typesOf(texts, { schema, settings: inUse.value, merge, defaults }) }
   }
-  const { given, errors } = merge()
+  const { given, errors, completed } = mergeSources(tree, sources)
   if (errors.length > 0) return { findings: refusedZnodes(errors, secrets) }
+  const lost = completed()
   const result = validateMerged(given, schema)
+  if (lost.length > 0) return { findings: lostDefaults(lost, secrets) }
   if (result.issues !== undefined) return { findings: refusals(secrets.hide(result.issues, given), given, sources) }
   const mistyped = defaults ? mistypedLists(defaults, given, inUse.given) : []
   if (mistyped.length > 0) return { findings: refusals(mistyped, given, sources) }
+  const drops = refusedDrops(droppedByChange(schema, inUse, given, result.value), sources)
   // New keys come first, because an answer has room for about a hundred.
   const known = new Set(inUse.given.parts().map(([names]) => names.join('.')))
-  const unused = unusedKeys(result.value, given, sources)
+  const unused = unusedKeys(result.value, given, sources, inUse)
   unused.sort((a, b) => Number(known.has(a.name)) - Number(known.has(b.name)))
-  return { findings: [...overrides(given, sources), ...unused] }
+  return { findings: [...drops, ...overrides(given, sources), ...unused] }
+}
+
+/** Undefined if the schema shows none. A secret is one key. */
+function inputKeysOf({ given, value }: InUse, { schema, secrets }: Sources): string[] | undefined {
+  if (schema['~standard'].vendor === 'vivarium') return undefined
+  const paths = DeclaredKeys.of(schema, given.object(), value).paths()
+  return paths.length === 0 ? undefined : [...new Set(paths.map(path => secrets.shown(path).join('.')))]
 }
 
 /** The defaults, if the application has no schema and they stand for one. */
@@ -92,7 +103,7 @@ function keysOf(
   const key = {
     name: names.join('.'),
     type: typeNameOf(value),
-    from: origin?.from ?? 'schema',
+    from: sourceOf(origin),
     value: shown?.(names),
   } as const
   if (origin?.from !== 'znode') return [{ ...key, variable: isPlainObject(value) ? undefined : origin?.at }]

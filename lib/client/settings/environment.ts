@@ -60,15 +60,15 @@ function withPrefix(prefix: string, names: readonly string[]): { name: string; p
   return own.map(name => ({ name, parts: name.slice(prefix.length).split('__') }))
 }
 
-/** Merges the variables into `given`. Returns the names of those whose setting the schema does not ask for. */
+/** Merges the variables into `given`. Returns them with their settings. */
 export function putEnvironment(
   given: MergedSources,
   variables: readonly Variable[],
   schema: StandardSchema<unknown>,
-): string[] {
+): PlacedVariable[] {
   const placed = placeVariables(variables, given, schema)
   for (const { name, text, path } of placed) given.put(path, text, { from: 'environment', at: name }, text)
-  return placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name)
+  return placed
 }
 
 interface PlacedVariable extends Variable {
@@ -133,7 +133,14 @@ function namesAt(
     if (known !== undefined) return known
     const fields = objectIn(parent, name)
     const names = { asked: new Spellings([]), present: new Spellings(Object.keys(fields)) }
-    recorded.set(setField(parent, name, recording(fields, names.asked)), names)
+    recorded.set(
+      setField(
+        parent,
+        name,
+        recording(fields, name => names.asked.add(name)),
+      ),
+      names,
+    )
     return names
   })
   try {
@@ -156,11 +163,12 @@ function setField(parent: object, name: string, value: object): object {
   return value
 }
 
-function recording(fields: object, asked: Spellings): object {
+/** A proxy that reports each name that is looked up in `fields`. */
+export function recording(fields: object, onAsked: (name: string) => void): object {
   const recorded =
     <Result>(trap: (target: object, name: string | symbol) => Result) =>
     (target: object, name: string | symbol): Result => {
-      if (typeof name === 'string') asked.add(name)
+      if (typeof name === 'string') onAsked(name)
       return trap(target, name)
     }
   const { get, has, getOwnPropertyDescriptor } = Reflect

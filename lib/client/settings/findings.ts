@@ -4,11 +4,13 @@ import { stringifyWith } from '../../model/json-form.ts'
 import type { Finding } from '../../model/messages/consumers.ts'
 import { isSameValue } from '../values/frozen.ts'
 import type { StandardSchema } from '../values/schema.ts'
+import { unreadKeys } from './declared-keys.ts'
 import { placeVariables } from './environment.ts'
 import { isAlike } from './list-items.ts'
 import { isUsed, type MergedSources, type Origin } from './merged-sources.ts'
 import { isChangedNumber } from './readings.ts'
 import { type Secrets, textsOf } from './secrets.ts'
+import type { Drop } from './section-defaults.ts'
 
 interface Context {
   /** The znode of the settings. */
@@ -20,6 +22,7 @@ interface Context {
 const MESSAGE_LENGTH_MAX = 200
 /** A message that has this many consecutive characters of a value quotes it. */
 const QUOTE_LENGTH = 4
+const DROPS_SHOWN = 10
 
 /**
  * A validator may quote any part of a value, and a secret may be undeclared. So a message is left out if it quotes the
@@ -58,6 +61,11 @@ export function refusedZnodes(issues: readonly SchemaIssue[], secrets: Secrets):
   })
 }
 
+/** The defaults that a variable drops. Each message is vivarium's own, and has no value. */
+export function lostDefaults(issues: readonly SchemaIssue[], secrets: Secrets): Finding[] {
+  return issues.map(({ path, message }) => ({ kind: 'refused', name: secrets.shown(path).join('.'), why: message }))
+}
+
 function sharesText(message: string, text: string): boolean {
   const [lower, value] = [message.toLowerCase(), text.toLowerCase()]
   for (let at = 0; at + QUOTE_LENGTH <= lower.length; at++)
@@ -82,13 +90,44 @@ function textOf(value: unknown): string {
   return stringifyWith(value, part => (typeof part === 'bigint' ? String(part) : part))
 }
 
-/** The keys of znodes that set nothing. A schema that renames a key has looked it up, so that key counts as used. */
-export function unusedKeys(settings: unknown, given: MergedSources, context: Context): Finding[] {
-  const dropped = given.parts().filter(([path, { origin }]) => origin.from === 'znode' && !isUsed(settings, path))
+/** The refusals of a change that would take the schema's defaults from other keys. */
+export function refusedDrops(drops: readonly Drop[], { secrets }: Context): Finding[] {
+  return drops.map(({ section, keys }) => {
+    const name = secrets.shown(section).join('.')
+    const all = [...new Set(keys.map(key => secrets.shown(key).join('.')))]
+    const shown = all.slice(0, DROPS_SHOWN)
+    const more = all.length > shown.length ? ` and ${all.length - shown.length} more` : ''
+    const why = `a part of it would drop the schema's default of ${shown.join(', ')}${more}`
+    return { kind: 'refused', name, why, drops: more ? [...shown, name] : shown }
+  })
+}
+
+/**
+ * The keys of znodes that set nothing. A schema that renames a key has looked it up, so that key counts as used.
+ *
+ * @param inUse the state before. The trials for a key that has had an effect there are not repeated.
+ */
+export function unusedKeys(
+  settings: unknown,
+  given: MergedSources,
+  context: Context,
+  inUse?: { readonly given: MergedSources; readonly unused: readonly Finding[] },
+): Finding[] {
+  const { schema, secrets } = context
+  const stored = given.parts().filter(([, { origin }]) => origin.from === 'znode')
+  const dropped = stored.filter(([path]) => !isUsed(settings, path))
   const keys = dropped.map(([parts]) => ({ name: '', text: '', parts, isDerived: false }))
-  const placed = placeVariables(keys, given, context.schema)
-  return dropped
-    .filter((_, index) => !placed[index]!.isAsked)
+  const placed = placeVariables(keys, given, schema)
+  const unused = new Set(dropped.filter((_, index) => !placed[index]!.isAsked).map(([path]) => path))
+  if (schema['~standard'].vendor !== 'vivarium') {
+    const before = new Set(inUse?.unused.map(({ name }) => name))
+    const wasRead = (path: readonly string[]) =>
+      inUse?.given.part(path)?.origin.from === 'znode' && !before.has(secrets.shown(path).join('.'))
+    const open = stored.map(([path]) => path).filter(path => !unused.has(path) && !wasRead(path))
+    if (open.length > 0) for (const path of unreadKeys(schema, given.object(), settings, open)) unused.add(path)
+  }
+  return stored
+    .filter(([path]) => unused.has(path))
     .map(([path, { origin }]) => {
       const finding = { kind: 'unused', ...located(path, origin, context) } as const
       const names = path.flatMap(name => name.split('.'))

@@ -44,6 +44,10 @@ export interface SchemaInput<Input> {
  * Variables are read once, and an empty one counts as missing. A name takes the spelling that the schema, the defaults
  * or the tree have, and otherwise camel case. The log warns of variables with the prefix that match no setting.
  *
+ * A variable for one key keeps the other values of the schema's default for its section. If the schema would not read
+ * one of them back unchanged, the call rejects with INVALID_DATA, and names it. A variable with a whole object replaces
+ * that default.
+ *
  * A text means the same in a variable and in the tree:
  * - It becomes a number, bigint, boolean, list or object only if the schema refuses the text. So `007` can stay text.
  * - A boolean is `true`, `1`, `yes` or `on`, and `false`, `0`, `no` or `off`, in any case. Lists and objects are JSON.

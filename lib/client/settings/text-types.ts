@@ -7,6 +7,7 @@
 import type { KeyType, TypedText } from '../../model/messages/consumers.ts'
 import { isPlainObject, isSameValue } from '../values/frozen.ts'
 import type { StandardSchema } from '../values/schema.ts'
+import { NONSENSE } from './declared-keys.ts'
 import { placeVariables } from './environment.ts'
 import { isUsed, type MergedSources, valueAt } from './merged-sources.ts'
 import { bareBoolean, readingsOf, typeNameOf } from './readings.ts'
@@ -26,8 +27,6 @@ interface Context {
 type Trial = (value: unknown) => unknown
 
 const REFUSED = Symbol('refused')
-/** No setting has this value, so only a coercion or a fallback makes something of it. */
-const NONSENSE = Symbol('nonsense')
 
 /** Leaves out the keys that the schema does not use. Throws what the schema throws. */
 export function typesOf(texts: readonly TypedText[], { schema, settings, merge, defaults }: Context): KeyType[] {

@@ -7,6 +7,9 @@
 /** The length of the random part of every password. */
 export const SECRET_BYTES = 16
 
+/** The author of a session by which a member changes the member list. No application uses such a session. */
+export const MEMBER_CHANGE_AUTHOR = 'a change of the members'
+
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()]
 const PROCESS = encoder.encode('process=')
 const AUTHOR = encoder.encode('author=')

@@ -162,7 +162,11 @@ export class AttachedConsumers {
     const uninvolved = [...all.filter(each => !isInvolved(each)).map(({ id }) => id), ...refused]
     const watchers = this.#watchers(new Set(uninvolved), query.path)
     const hasEnded = this.#dependencies.ended().some(root => overlaps(root, query.path))
-    return { instances: all.filter(isInvolved), uninvolved, watchers, ...(hasEnded && { ended: [this.#ownName] }) }
+    return {
+      ...{ instances: all.filter(isInvolved), uninvolved, watchers },
+      ...(hasEnded && { ended: [this.#ownName] }),
+      ...(silence !== undefined && { embedded: clients.flatMap(each => (each.embedded ? each.session! : [])) }),
+    }
   }
 
   get #ownName(): string {

@@ -48,9 +48,10 @@ export class QuestionRound {
   #withKeys(state: ConsumerState, ask: Ask): ConsumerState {
     const answer = ask(this.#question)
     if (answer === undefined) return { ...state, question: 'open' }
-    const { keys = [], keysTotal } = answer
-    this.#keysLength += JSON.stringify(keys).length
-    return { ...state, question: 'answered', keys: this.#keysLength > KEYS_LENGTH_MAX ? [] : keys, keysTotal }
+    const { keys = [], keysTotal, inputKeys, revision } = answer
+    this.#keysLength += JSON.stringify([keys, inputKeys]).length
+    const lists = this.#keysLength > KEYS_LENGTH_MAX ? { keys: [] } : { keys, inputKeys }
+    return { ...state, question: 'answered', ...lists, keysTotal, revision }
   }
 
   /** A new znode is open to all. A consumer finds it only if it may list the parent, or follows the znode itself. */

@@ -2,6 +2,7 @@
  * The changes that the admin page makes: to one znode, to a queue and to a schedule. All take the same steps.
  *
  * - The instances that follow the znode check the change, unless the operator has seen their answers (`checked`).
+ * - They confirm it after the write, unless the operator has overruled their objections (`anyway`).
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
  * - A request that repeats the id `attempt` of an earlier one gets that one's outcome, and writes nothing.
@@ -14,17 +15,19 @@
 
 import type { IncomingMessage } from 'node:http'
 import { checkChange, objectionsOf, overtaken } from '../../client/calls/change-check.ts'
-import { changedFields, settingIn } from '../../client/calls/confirmation.ts'
+import { type ChangedZnode, changedFields, confirmChange, settingIn } from '../../client/calls/confirmation.ts'
 import { IF_MISSING, type UndoOptions } from '../../client/calls/history.ts'
 import type { TransactionView } from '../../client/calls/transaction-view.ts'
 import type { Client } from '../../client/client.ts'
 import { durable } from '../../client/durable.ts'
+import { internalsOf } from '../../client/session/client-internals.ts'
 import { except } from '../../client/session/reply-error.ts'
 import { editedValue } from '../../client/settings/edited-value.ts'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
 import { formatId } from '../../model/ids.ts'
 import type { Verdict } from '../../model/messages/consumers.ts'
 import { PEER_PATHS } from '../../model/messages/peer-paths.ts'
+import { CHECK_MS } from '../../model/timing.ts'
 import { nameOf, parentOf } from '../../model/tree/path.ts'
 import { aclFor } from '../../recipes/lease/protection.ts'
 import { Refusal } from './http-answers.ts'
@@ -36,9 +39,8 @@ import { meaningsOf } from './typed-paths.ts'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
-/** How long the instances have for their answers, and the ensemble for the whole check. */
-const ANSWER_MS = 3000
-const CHECK_MS = 6000
+/** How long the ensemble has for a whole check or confirmation. The instances have `CHECK_MS` of it. */
+const ENSEMBLE_MS = CHECK_MS + 3000
 /** The end of a close waits for the store. After this time it goes on in the background. */
 const CLOSE_TIMEOUT_MS = 100
 /** After this time the operator learns that the store lacks the change. */
@@ -91,7 +93,7 @@ export class Changes {
       const zk = await openClient()
       try {
         const value = name === 'set' || name === 'check' ? await editedValue(zk, path, sent) : sent
-        if (name === 'check') return await check(zk, path, value)
+        if (name === 'check') return await check(zk, await proposed(zk, path, value))
         const meanings = query.has('typed') ? await meaningsOf(zk, path, query.get('name')) : [{ path }]
         if (meanings.length > 1) return { code: 'AMBIGUOUS', message: 'This may be a path or a key.', meanings }
         return await perform(name, { zk, path: meanings[0]!.path, query, value })
@@ -115,12 +117,48 @@ export class Changes {
 async function perform(name: string, change: Change): Promise<Changed | Failure> {
   const { zk, path, query } = change
   const { data, write } = await plans.get(name)!(change)
-  if (data !== undefined && !query.has('checked')) {
-    const verdict = await check(zk, path, data)
+  if (data === undefined || query.has('anyway')) return { path, ...(await writeAndStore(zk, write)) }
+  const znode = await proposed(zk, path, data)
+  if (!query.has('checked')) {
+    const verdict = await check(zk, znode)
     const objections = objectionsOf(verdict)
     if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
   }
-  return { path, ...(await writeAndStore(zk, write)) }
+  const written = await writeAndStore(zk, write)
+  return { path, ...written, ...(await confirm(zk, znode)) }
+}
+
+type Proposed = ChangedZnode & { readonly data: Uint8Array | null }
+
+async function proposed(zk: Client, path: string, data: Uint8Array | null): Promise<Proposed> {
+  if (data === null) return { path, data, fields: [] }
+  const before = await except(['NO_NODE', 'NO_AUTH'], zk.get(path))
+  return { path, data, fields: changedFields(settingIn(before?.value), settingIn(data)) }
+}
+
+/** Never rejects with an error of the ensemble, because the change is made. */
+async function confirm(zk: Client, znode: Proposed): Promise<Pick<Changed, 'unconfirmed'>> {
+  const { path, data } = znode
+  const signal = AbortSignal.timeout(ENSEMBLE_MS)
+  const isStillInTree = async (): Promise<boolean> => {
+    const found = await except('NO_NODE', zk.get(path, { signal }))
+    return found && data ? Buffer.compare(found.value ?? Buffer.of(), data) === 0 : !found && !data
+  }
+  const change = { path, isRecursive: false, zxid: internalsOf(zk).lastZxidSeen(), znodes: [znode] }
+  try {
+    const options = { timeoutMs: CHECK_MS, signal, isStillInTree, mayBeUnused: true }
+    const { instances, problems, leftOut } = await confirmChange(zk, change, options)
+    const unconfirmed = [...problems, ...leftOut]
+    // Most znodes are no settings.
+    return instances.length > 0 && unconfirmed.length > 0 ? { unconfirmed } : {}
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    // The operator may not ask the instances, or the server cannot. The check has said so.
+    if (hasCode(error, 'NO_AUTH') || hasCode(error, 'UNIMPLEMENTED')) return {}
+    return {
+      unconfirmed: [signal.aborted ? `the ensemble has not answered within ${ENSEMBLE_MS} ms` : reasonIn(error)],
+    }
+  }
 }
 
 /** Resolves once the change is made. */
@@ -137,12 +175,12 @@ async function writeAndStore(zk: Client, write: Plan['write']): Promise<Omit<Cha
   return { count: made!.count, warning: warning ?? undefined }
 }
 
-async function check(zk: Client, path: string, data: Uint8Array | null): Promise<Verdict> {
-  const signal = AbortSignal.timeout(CHECK_MS)
+async function check(zk: Client, znode: Proposed): Promise<Verdict> {
+  const { path, data } = znode
+  const signal = AbortSignal.timeout(ENSEMBLE_MS)
   try {
-    const before = await except(['NO_NODE', 'NO_AUTH'], zk.get(path, { signal }))
-    const znode = { path, data, fields: data === null ? [] : changedFields(settingIn(before?.value), settingIn(data)) }
-    const { instances, cannotAsk, ...verdict } = await checkChange(zk, path, [znode], { timeoutMs: ANSWER_MS, signal })
+    const checked = await checkChange(zk, path, [znode], { timeoutMs: CHECK_MS, signal })
+    const { instances, cannotAsk, hasDrops, ...verdict } = checked
     // Most znodes are no settings, and one that no instance uses is safe to delete.
     const isUseExpected = data !== null && (instances.length > 0 || verdict.unanswered.length > 0)
     return isUseExpected ? verdict : { ...verdict, unused: [], warnings: [...verdict.unused, ...verdict.warnings] }
@@ -150,7 +188,7 @@ async function check(zk: Client, path: string, data: Uint8Array | null): Promise
     if (!signal.aborted) throw error
     return {
       refusals: [],
-      unanswered: [`the ensemble has not answered within ${CHECK_MS} ms`],
+      unanswered: [`the ensemble has not answered within ${ENSEMBLE_MS} ms`],
       unused: [],
       warnings: [],
     }

@@ -188,7 +188,8 @@ describe('W18: a change that the instances check', function () {
       whole.snapshot$.subscribe(each => seen.push(each))
     }
     seen.length = 0
-    const refused = /^(refused: (gateway|orders) at .* refuses pin: does not fit the schema\n){2}nothing was written$/
+    const refused =
+      /^refused: each of \w+ at .* and \w+ at .* refuses pin: does not fit the schema\nnothing was written$/
     await run('settings set /config pin=hunter2 --force', 1, refused)
     await run('set /config {"pin":"hunter2"} --check', 1, refused)
     await run('settings unset /config pin', 1, /refuses pin/)
@@ -350,6 +351,50 @@ describe('W18: a change that the instances check', function () {
       await settings(orders, '/config', { defaults: { pool: 1, tls: { port: 1 } } })
       await run(`set /config --upsert --check --file ${file}`, 1, new RegExp(cause))
     })
+
+  it('W25: drops no default of the schema, unless it replaces the object', async () => {
+    const tls = z.object({ port: z.number(), verify: z.boolean().optional() }).default({ port: 443, verify: true })
+    const own = await settings(orders, '/config', { schema: z.object({ tls }) })
+    const drop = "refuses tls: a part of it would drop the schema's default of tls.verify"
+    await run('settings set /config tls.port=1 --force', 1, new RegExp(`${drop}\n.*--replace`))
+    await run('set /config {"tls":{"port":1}} --upsert --check', 1, new RegExp(`${drop}\n.*--force`))
+    await run('settings set /config tls={"port":1} --replace')
+    expect(own.value).to.deep.equal({ tls: { port: 1 } })
+    await run('settings set /config tls.verify=true')
+    await run('settings set /config tls={"port":2} --replace')
+    expect(await stored()).to.equal('{"tls":{"port":2}}')
+    await run('settings unset /config tls')
+    await run('set /config {"tls":{"port":3}} --check --force --wait')
+  })
+
+  it('W26: refuses a key that only the output of the schema has, and removes it', async () => {
+    const schema = z.object({ seconds: z.number().default(1) }).transform(({ seconds }) => ({ ms: seconds * 1000 }))
+    await settings(orders, '/config', { schema })
+    await run('settings set /config ms=5', 1, /no instance uses ms .*The instances read seconds/s)
+    await run('set /config {"ms":5} --upsert --wait', 1, /not confirmed: no instance uses ms/)
+    await run('settings unset /config ms seconds')
+  })
+
+  it('W27: writes nothing after a change since the revision that it has printed', async () => {
+    await settings(orders, '/config', { defaults: { pool: 1 } })
+    const [, revision] = /, revision (\S+)/.exec(await run('settings get /config', 0, /pool/))!
+    await run(`settings set /config pool=2 --revision ${revision}`)
+    await run(`settings set /config pool=3 --revision ${revision}`, 4, /have changed since that revision/)
+    await run(`settings unset /config pool --revision ${revision}`, 4, /have changed since that revision/)
+    expect(await stored()).to.equal('{"pool":2}')
+  })
+
+  it('W24: repeats a change whose connection is lost', async () => {
+    await gateway.create('/config', '{}')
+    await settings(orders, '/config', { defaults: { pool: 1 } })
+    let losses = 0
+    // The server closes a connection whose frame has a negative length.
+    const server = await proxy(request =>
+      request.includes('{"pool":2}') && losses++ === 0 ? '\xff'.repeat(4) : request,
+    )
+    await run(`settings set /config pool=2 -s ${server}`)
+    expect([await stored(), losses]).to.deep.equal(['{"pool":2}', 2])
+  })
 
   it('refuses wrong arguments without repeating a value', async () => {
     for (const words of ['set /a hunter2', 'set /a a..b=1', 'set /a a=1 a.b=2', 'unset /a a=hunter2', 'set /a', 'set'])

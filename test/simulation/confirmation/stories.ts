@@ -9,6 +9,7 @@ import type { Instance } from '../fleet/store/instance.ts'
 import { OutsideClient } from '../fleet/store/outside-client.ts'
 import { storeRun } from '../fleet/store/store-run.ts'
 import type { StoredFleet } from '../fleet/store/stored-fleet.ts'
+import { keepsSession } from './live-sessions.ts'
 
 export const WRONGLY_CONFIRMED = 'W16'
 export const WRONGLY_ACCEPTED = 'W18'
@@ -19,7 +20,8 @@ const DEFAULT = 0
 class Operator {
   readonly #fleet: StoredFleet
   readonly #zk: Client
-  readonly #followed: { readonly value: { readonly limit: number } }[] = []
+  readonly #followed: { readonly zk: object; readonly config: { readonly value: { readonly limit: number } } }[] = []
+  #strict: object | undefined
 
   constructor(fleet: StoredFleet, zk: Client) {
     this.#fleet = fleet
@@ -27,34 +29,44 @@ class Operator {
   }
 
   async follow<T>(zk: Client<T>): Promise<void> {
-    this.#followed.push(await settings(zk, '/config', { defaults: { limit: DEFAULT } }))
+    this.#followed.push({ zk, config: await settings(zk, '/config', { defaults: { limit: DEFAULT } }) })
   }
 
-  /** Sets or deletes the limit. Resolves with the problems. */
+  /** Sets or deletes the limit. Resolves with the problems, and the members that are left out. */
   async change(limit: number | string | undefined, timeoutMs = 3000): Promise<string> {
     const zk = this.#zk
+    const followed = this.#followed.map(each => ({ ...each, hasSession: keepsSession(this.#fleet, each.zk) }))
     if (limit === undefined) await zk.delete(PATH, { ifExists: true })
     else await zk.set(PATH, text.encode(`${limit}`), { upsert: true, parents: true })
     const change = { path: PATH, isRecursive: false, zxid: await zk.sync(), znodes: [] }
     const { signal } = new AbortController()
-    const { problems } = await confirmChange(zk, change, { timeoutMs, signal, isStillInTree: async () => true })
-    const limits = this.#followed.map(({ value }) => value.limit)
+    const { problems, leftOut } = await confirmChange(zk, change, {
+      timeoutMs,
+      signal,
+      isStillInTree: async () => true,
+    })
+    const limits = followed.filter(each => each.hasSession()).map(({ config }) => config.value.limit)
     const isWrong = problems.length === 0 && limits.some(each => each !== (limit ?? DEFAULT))
     this.#fleet.check(WRONGLY_CONFIRMED, isWrong && `${limit} is confirmed, and the instances have ${limits}`)
-    return problems.join('\n')
+    return [...problems, ...leftOut].join('\n')
   }
 
   /** Resolves with the objections. Only the instance of `followStrictly` refuses a text. */
   async check(value: number | string, timeoutMs = 3000): Promise<string> {
     const znode = { path: '/config/strict', data: text.encode(`${value}`), fields: [] }
     const { signal } = new AbortController()
+    const hasSession = keepsSession(this.#fleet, this.#strict!)
     const { refusals, unanswered } = await checkChange(this.#zk, '/config', [znode], { timeoutMs, signal })
     const objections = [...refusals, ...unanswered].join('\n')
-    this.#fleet.check(WRONGLY_ACCEPTED, typeof value === 'string' && objections === '' && `${value} has passed`)
+    this.#fleet.check(
+      WRONGLY_ACCEPTED,
+      typeof value === 'string' && objections === '' && hasSession() && `${value} has passed`,
+    )
     return objections
   }
 
   async followStrictly<T>(zk: Client<T>): Promise<void> {
+    this.#strict = zk
     await settings(zk, '/config', { defaults: { strict: 0 } })
     await this.expect(/^$/, 1)
     const verdicts = `${await this.check(1)}|${await this.check('many')}`
@@ -82,7 +94,7 @@ export const stories = {
     await operator.check('many', 500)
     await operator.expect(/did not answer: it has not reported this change/, undefined, 500)
     await fleet.pass(8000)
-    await operator.expect(/did not answer: its application is blocked/, 2, 500)
+    await operator.expect(/^.* is left out: its application is blocked.*$/, 2, 500)
     victim.resume()
     await operator.expect(/^$/, 3)
   },
@@ -101,7 +113,7 @@ export const stories = {
     await operator.expect(/^$/, 2)
     outside.process.pause()
     await operator.check('many', 500)
-    await operator.expect(/worker at .* did not answer: the fleet has dropped it/, 3, 20_000)
+    await operator.expect(/^worker at .* is left out: it did not answer until its session ended.*$/, 3, 20_000)
     outside.process.kill()
   },
 

@@ -3,25 +3,26 @@
 import { type CheckedChange, whyUnanswered } from '../../../client/calls/change-check.ts'
 import { isAwaited } from '../../../client/calls/confirmation.ts'
 import { except } from '../../../client/session/reply-error.ts'
-import {
-  type Edit,
-  type Key,
-  keyOf,
-  refuseOverlaps,
-  suggestions,
-  toConfirm,
-  unknownKeys,
-} from '../../../client/settings/change/key-edits.ts'
-import { SettingsDraft } from '../../../client/settings/change/settings-draft.ts'
+import { type Edit, KeyChange } from '../../../client/settings/change/key-change.ts'
+import { type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from '../../../client/settings/change/key-edits.ts'
+import { SettingsDraft, type Valued } from '../../../client/settings/change/settings-draft.ts'
 import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '../../../client/settings/readings.ts'
+import { parseRevision } from '../../../client/settings/revision.ts'
+import { isPlainObject } from '../../../client/values/frozen.ts'
 import type { ConsumerState, KeyType } from '../../../model/messages/consumers.ts'
 import { type Call, refuse } from '../../command.ts'
-import { askInstances, type keyFlags, passes, printVerdict } from '../znodes/check-flag.ts'
+import { askInstances, type keyFlags, passes, printVerdict, type replaceFlag } from '../znodes/check-flag.ts'
 import { awaitInstances } from './settings.ts'
 
 type KeyCall = Call<typeof keyFlags>
 
-export async function setKeys(call: KeyCall): Promise<number> {
+/** A draft that is edited. */
+interface Drafted {
+  readonly edit: Edit
+  check(): Promise<CheckedChange>
+}
+
+export async function setKeys(call: Call<typeof keyFlags & typeof replaceFlag>): Promise<number> {
   const [, path = '', ...words] = call.operands
   const given = words.map((word, index) => {
     const at = word.indexOf('=')
@@ -35,18 +36,43 @@ export async function setKeys(call: KeyCall): Promise<number> {
     refuse(
       `the value of ${empty.key} is empty. settings unset goes back to its default, and --force stores the empty text`,
     )
-  const zk = await call.connect()
-  const draft = new SettingsDraft(zk, path, call.signal)
+  const { replace = false } = call.flags
+  return changeKeys(call, given, async draft => {
+    const { values, retyped, silent } = await typedValues(call, draft, given, replace)
+    const edit: Edit = target => target.set(values, replace ? values : [])
+    await edit(draft)
+    if (draft.znodes.length === 0) refuse('objects merge, so {} changes nothing. settings unset removes a key')
+    const check = async (): Promise<CheckedChange> => {
+      const checked = await askInstances(call, draft.zk, path, draft.znodes, replace ? given.map(({ key }) => key) : [])
+      // The first question may have made a schema hang, until the fleet dropped its instance.
+      const listed = new Set(checked.instances.map(({ id }) => id))
+      const dropped = silent.filter(({ id }) => !listed.has(id))
+      const unanswered = [...checked.unanswered, ...dropped.flatMap(whyUnanswered)]
+      return { ...checked, unanswered, unused: [...checked.unused, ...retyped] }
+    }
+    return { edit, check }
+  })
+}
+
+/** Asks the instances for the types of the texts. */
+async function typedValues(
+  call: KeyCall,
+  draft: SettingsDraft,
+  given: readonly (Key & { readonly text: string })[],
+  replace: boolean,
+) {
   const placed = await Promise.all(given.map(async each => ({ ...each, ...(await draft.placeOf(each.names)) })))
   const texts = placed.map(({ znode, key, field, text }) => ({
     path: znode.path,
     fields: [],
     texts: [{ key, field, text }],
   }))
-  const typed = await askInstances(call, zk, path, texts)
+  const typed = await askInstances(call, draft.zk, draft.path, texts)
   const consumers = typed.instances.flatMap(each => each.consumers)
   const retyped: string[] = []
-  const values = placed.map(({ names, key, text, value: before }) => {
+  const values = placed.map(({ names, key, text, value: before }): Valued => {
+    // The instances would merge the object into the present one, with which it may not fit.
+    if (replace && isPlainObject(jsonReading(text))) return { names, value: jsonReading(text) }
     const answers = consumers.flatMap(({ types = [] }) => types.filter(each => each.key === key))
     const value = answers.length > 0 ? readAsAnswered(text, answers) : readUndeclared(text, before, consumers)
     const usual = answers.length > 0 ? answers.find(each => each.usual)?.usual : typeNameOf(before ?? value)
@@ -57,15 +83,7 @@ export async function setKeys(call: KeyCall): Promise<number> {
       )
     return { names, value }
   })
-  const edit: Edit = target => target.set(values)
-  await edit(draft)
-  if (draft.znodes.length === 0) refuse('objects merge, so {} changes nothing. settings unset removes a key')
-  const checked = await askInstances(call, zk, path, draft.znodes)
-  // The first question may have made a schema hang, until the fleet dropped its instance.
-  const listed = new Set(checked.instances.map(({ id }) => id))
-  const dropped = typed.instances.filter(each => isAwaited(each) && !listed.has(each.id))
-  const unanswered = [...checked.unanswered, ...dropped.flatMap(whyUnanswered)]
-  return finish(call, { keys: given, draft, edit }, { ...checked, unanswered, unused: [...checked.unused, ...retyped] })
+  return { values, retyped, silent: typed.instances.filter(isAwaited) }
 }
 
 export async function unsetKeys(call: KeyCall): Promise<number> {
@@ -73,44 +91,58 @@ export async function unsetKeys(call: KeyCall): Promise<number> {
   if (words.some(word => word.includes('='))) refuse('settings unset takes keys without values')
   const keys = words.map(keyOf)
   refuseOverlaps(keys)
-  const zk = await call.connect()
-  const draft = new SettingsDraft(zk, path, call.signal)
-  const absent = await draft.unset(keys)
-  call.out.notes(absent.map(({ key }) => `${path} has no key ${key}`))
-  const unknown = await unknownKeys(draft, absent)
-  const checked = draft.hasChanges ? await askInstances(call, zk, path, draft.znodes) : NOT_ASKED
-  const edit: Edit = target => target.unset(keys)
-  return finish(call, { keys, draft, edit }, { ...checked, unused: [...checked.unused, ...unknown] })
+  return changeKeys(call, keys, async draft => {
+    const absent = await draft.unset(keys)
+    const check = async (): Promise<CheckedChange> => {
+      call.out.notes(absent.map(({ key }) => `${path} has no key ${key}`))
+      const unknown = await unknownKeys(draft, absent)
+      const checked = draft.hasChanges ? await askInstances(call, draft.zk, path, draft.znodes) : NOT_ASKED
+      return { ...checked, unused: [...checked.unused, ...unknown] }
+    }
+    return { edit: target => target.unset(keys), check }
+  })
 }
 
 const NOT_ASKED: CheckedChange = { instances: [], refusals: [], unanswered: [], unused: [], warnings: [] }
 
-interface Drafted {
-  readonly keys: readonly Key[]
-  readonly draft: SettingsDraft
-  readonly edit: Edit
-}
-
-async function finish(call: KeyCall, { keys, draft, edit }: Drafted, checked: CheckedChange): Promise<number> {
-  const { flags, out, signal } = call
-  const { zk, path } = draft
-  printVerdict(call, checked)
+async function changeKeys(
+  call: KeyCall,
+  keys: readonly Key[],
+  prepare: (draft: SettingsDraft) => Promise<Drafted>,
+): Promise<number> {
+  const { operands, flags, out, signal } = call
+  const [, path = ''] = operands
+  const revision = flags.revision === undefined ? undefined : parseRevision(flags.revision)
+  const zk = await call.connect()
+  const change = new KeyChange(new SettingsDraft(zk, path, signal), { keys, revision, repeatsConflicts: false })
+  const record = { path, keys: keys.map(({ key }) => key), dryRun: flags['dry-run'] === true }
+  let drafted: Drafted | undefined
+  let checked = NOT_ASKED
+  await change.write(async draft => {
+    drafted = await prepare(draft)
+    return async () => {
+      checked = await drafted!.check()
+      printVerdict(call, checked)
+      return passes(call, checked) && !record.dryRun
+    }
+  })
   if (!passes(call, checked)) {
-    if (checked.unused.length > 0) out.notes(await suggestions(draft, keys))
+    if (checked.unused.length > 0) out.notes(await suggestions(change.draft, keys))
     return 1
   }
-  const record = { path, keys: keys.map(({ key }) => key), dryRun: flags['dry-run'] === true }
   if (record.dryRun) {
     const asked = checked.instances.length
     out.result({ ...record, asked }, `no instance refuses the change (${asked} asked); nothing was written`)
     return 0
   }
-  await draft.write()
   out.result(record)
-  if (draft.znodes.length === 0) return 0
-  const { change, isStillInTree } = toConfirm(draft, edit)
+  if (change.draft.znodes.length === 0) return 0
+  const { written, isStillInTree } = change.toConfirm(drafted!.edit)
   const asChecked = { flags: { ...flags, check: true }, out, signal }
-  const exitCode = await except('UNIMPLEMENTED', awaitInstances(asChecked, zk, change, isStillInTree))
+  const exitCode = await except(
+    'UNIMPLEMENTED',
+    awaitInstances(asChecked, zk, written, isStillInTree, checked.warnings),
+  )
   if (exitCode === undefined) out.notes(['the change was written, and this server cannot confirm it'])
   return exitCode ?? 1
 }

@@ -1,7 +1,7 @@
 /** `vivarium settings get`, `set` and `unset`. */
 import { command, PATH, subcommand } from '../../command.ts'
 import { serverFlags } from '../../server-flags.ts'
-import { keyFlags } from '../znodes/check-flag.ts'
+import { keyFlags, replaceFlag } from '../znodes/check-flag.ts'
 
 const shared = {
   name: 'settings',
@@ -9,7 +9,7 @@ const shared = {
   flags: { ...keyFlags, ...serverFlags },
   exitCodes: {
     1: 'the check has failed, or the change is written but not confirmed',
-    4: 'another client has changed the znode meanwhile',
+    4: 'another client has changed the znode meanwhile, or since --revision',
     65: 'the znode has no JSON object',
   },
   hints: { BAD_VERSION: 'Run the command again' },
@@ -28,6 +28,7 @@ export const settingsGet = command({
 
 export const settingsSet = command({
   ...shared,
+  flags: { ...replaceFlag, ...shared.flags },
   summary: 'changes keys of settings, if the running instances accept them',
   details: `Other keys stay as they are. A value is read by the type that its setting has, if the schema accepts that.
 The command asks the instances that follow PATH, writes, and waits until they have applied the change.`,

@@ -18,6 +18,7 @@ interface Group {
   readonly service: string | undefined
   readonly instances: string[]
   readonly keys: readonly SettingKey[]
+  readonly revision: string | undefined
 }
 
 export async function getValues(call: Omit<Call, 'flags'>): Promise<number> {
@@ -28,7 +29,7 @@ export async function getValues(call: Omit<Call, 'flags'>): Promise<number> {
   const gaps: string[] = []
   for (const { name, service, consumers, silence } of await answers(call, path)) {
     if (silence !== undefined) gaps.push(`${name} does not answer: ${silence}`)
-    for (const { path, keys: all, keysTotal = 0, isCurrent, findings } of consumers) {
+    for (const { path, keys: all, keysTotal = 0, isCurrent, findings, revision } of consumers) {
       if (all === undefined) gaps.push(`${name} does not tell its values of ${path}`)
       const keys = all?.filter(isWanted) ?? []
       if (all !== undefined && all.length < keysTotal && (wanted.length === 0 || keys.length < wanted.length))
@@ -36,8 +37,8 @@ export async function getValues(call: Omit<Call, 'flags'>): Promise<number> {
       if (!isCurrent) gaps.push(`${name} is behind the tree`)
       if (findings.some(({ kind }) => kind === 'refused'))
         out.notes([`${name} refuses a change of ${path}, and keeps its last valid values`])
-      const id = JSON.stringify([path, service, keys])
-      if (keys.length > 0 && !groups.has(id)) groups.set(id, { path, service, instances: [], keys })
+      const id = JSON.stringify([path, service, keys, revision])
+      if (keys.length > 0 && !groups.has(id)) groups.set(id, { path, service, instances: [], keys, revision })
       groups.get(id)?.instances.push(name)
     }
   }
@@ -68,7 +69,8 @@ async function answers({ connect, signal }: Omit<Call, 'flags'>, path: string): 
   }
 }
 
-function asText({ path, service, instances, keys }: Group): string[] {
+function asText({ path, service, instances, keys, revision }: Group): string[] {
   const rows = keys.map(({ name, value = '?', from, at, variable }) => [name, value, at ?? variable ?? from])
-  return [`${path} of ${service ?? 'a client'} at ${instances.join(', ')}`, ...aligned(rows).map(line => `  ${line}`)]
+  const title = `${path} of ${service ?? 'a client'} at ${instances.join(', ')}`
+  return [revision === undefined ? title : `${title}, revision ${revision}`, ...aligned(rows).map(line => `  ${line}`)]
 }

@@ -1,6 +1,6 @@
 /** `vivarium settings`, and the flag `--wait` of the commands that change settings. */
-import { type Change, confirmChange, warningsOfEnded } from '../../../client/calls/confirmation.ts'
-import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.ts'
+import { type Change, confirmChange, warningsOfEnded, warningsOfLeftOut } from '../../../client/calls/confirmation.ts'
+import { acrossConnections, listConsumers, rowsOf } from '../../../client/calls/consumer-list.ts'
 import type { Client } from '../../../client/client.ts'
 import type { ConsumerRow } from '../../../model/messages/consumers.ts'
 import { CONFIRM_MS } from '../../../model/timing.ts'
@@ -22,11 +22,11 @@ export const settings = command({
     const [path = workingPath] = operands
     const zk = await connect()
     const since = await zk.sync('/', { signal })
-    const { instances, ended } = await listConsumers(zk, path, { since, signal })
+    const { instances, ended, leftOut } = await listConsumers(zk, path, { since, signal })
     const rows = rowsOf(instances)
     if (rows.length === 0) out.notes([`no instance follows ${path}`])
     print(rows, out)
-    for (const warning of warningsOfEnded(path, ended)) out.warn(warning)
+    for (const warning of [...warningsOfEnded(path, ended), ...warningsOfLeftOut(leftOut)]) out.warn(warning)
     return rows.every(({ state }) => state === 'applied') ? 0 : 1
   },
 })
@@ -47,28 +47,32 @@ export const waitFlags = {
 export const NOT_CONFIRMED = 'with --wait: the change is written, but not confirmed'
 
 type WaitCall = Pick<Call<typeof waitFlags>, 'flags' | 'out' | 'signal'> & {
-  readonly flags: { readonly check?: boolean; readonly force?: boolean }
+  readonly flags: { readonly check?: boolean }
 }
 
 /** Call it before the write, so that a server that cannot confirm the change leaves the tree as it is. */
 export async function checkWait({ flags, signal }: WaitCall, zk: Client, path: string): Promise<void> {
-  if (flags.wait) await listConsumers(zk, path, { signal })
+  if (flags.wait) await acrossConnections(() => listConsumers(zk, path, { signal }))
   else if (flags['wait-timeout'] !== undefined && !flags.check) refuse('--wait-timeout needs --wait')
 }
 
-/** Prints the answers of the instances, and resolves with the exit code. */
+/**
+ * Prints the answers of the instances, and resolves with the exit code.
+ * @param printed the warnings of the check
+ */
 export async function awaitInstances(
   { flags, out, signal }: WaitCall,
   zk: Client,
   change: Change,
   isStillInTree: () => Promise<boolean>,
+  printed: readonly string[] = [],
 ): Promise<number> {
   const timeoutMs = flags['wait-timeout'] ?? CONFIRM_MS
-  // The --force of undo has another meaning.
-  const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.check && flags.force }
-  const { instances, problems, warnings } = await confirmChange(zk, change, options)
+  // The instances that used the change at its check may have stopped since.
+  const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.check }
+  const { instances, problems, warnings, leftOut } = await confirmChange(zk, change, options)
   print(rowsOf(instances), out)
-  for (const warning of warnings) out.warn(warning)
+  for (const warning of [...warnings, ...leftOut]) if (!printed.includes(warning)) out.warn(warning)
   for (const message of problems) out.diagnostic({ kind: 'unconfirmed', message }, `not confirmed: ${message}`)
   if (problems.length === 0) return 0
   out.notes(['the change was written, and is not undone'])

@@ -4,7 +4,7 @@
  * - Every error says whether anything was written.
  * - The changes of one `Settings` take turns, in the order of their calls.
  */
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.ts'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.ts'
 import type { Instance } from '../../../model/messages/consumers.ts'
 import { CHECK_MS, CONFIRM_MS } from '../../../model/timing.ts'
 import { awaitAtMost, onLimits } from '../../../platform/waits.ts'
@@ -13,13 +13,17 @@ import { confirmChange } from '../../calls/confirmation.ts'
 import { listConsumers } from '../../calls/consumer-list.ts'
 import type { Client } from '../../client.ts'
 import { internalsOf } from '../../session/client-internals.ts'
-import { badArguments, type CallOptions, callNames, checkCallOptions } from '../../values/client-options.ts'
+import { badArguments, callNames, checkCallOptions } from '../../values/client-options.ts'
 import { raw } from '../../values/codec.ts'
 import { isPlainObject } from '../../values/frozen.ts'
-import type { Sources } from '../answers.ts'
+import type { Sources } from '../all-sources.ts'
+import type { ChangeOptions, ResetOptions } from '../change-options.ts'
+import { startsWith } from '../declared-keys.ts'
 import { placeVariables } from '../environment.ts'
-import { DEPTH_MAX, type MergedSources } from '../merged-sources.ts'
-import { type Edit, type Key, keyOf, refuseOverlaps, suggestions, toConfirm, unknownKeys } from './key-edits.ts'
+import { DEPTH_MAX, type MergedSources, valueAt } from '../merged-sources.ts'
+import { parseRevision } from '../revision.ts'
+import { type Edit, KeyChange } from './key-change.ts'
+import { type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from './key-edits.ts'
 import { SettingsDraft } from './settings-draft.ts'
 
 export interface ChangeTarget {
@@ -30,6 +34,7 @@ export interface ChangeTarget {
 
 interface Request {
   readonly keys: readonly Key[]
+  readonly replaced?: readonly Key[]
   /** The names are those of an object, so a dot never joins two of them. */
   readonly isExact: boolean
   readonly edit: Edit
@@ -37,39 +42,43 @@ interface Request {
   readonly prepare: (draft: SettingsDraft) => Promise<string[]>
 }
 
-/** How far a call has come. */
-interface Progress {
-  draft?: SettingsDraft
-  isWritten: boolean
-  awaited: readonly Instance[]
-}
-
-const SUGGESTIONS_MAX = 20
+/** With `skipUnanswered`, the time to check, and the time to confirm. */
+const SKIP_MS = 1000
+/** For so long after a change has begun, the `close()` of its client waits for it. */
+const CLOSE_DELAY_MS = 1000
+const resetNames = new Set([...callNames, 'revision', 'skipUnanswered'])
+const changeNames = new Set([...resetNames, 'replace'])
 const turns = new WeakMap<object, Promise<unknown>>()
 
-export function changeSettings(target: ChangeTarget, values: unknown, options: CallOptions): Promise<void> {
-  checkCallOptions(options, callNames)
+export function changeSettings(target: ChangeTarget, values: unknown, options: ChangeOptions): Promise<void> {
+  checkCallOptions(options, changeNames)
   if (!isPlainObject(values)) throw badArguments('change takes an object, such as { tls: { port: 8443 } }')
   const { sources, given } = target
   const shown = (names: readonly string[]) => sources.secrets.shown(names).join('.')
   const json = asJson(values, [], shown) as object
-  const keys = keysOf(json, [])
+  const replaced = keysIn(
+    options.replace ?? [],
+    "change: replace takes a key, such as 'storage', or a list of keys",
+  ).map(key => ({ ...key, value: valueAt(json, key.names) }))
+  const missing = replaced.find(({ value }) => value === undefined)
+  if (missing !== undefined)
+    throw badArguments(`change: replace names ${shown(missing.names)}, which has no value. reset removes a key`)
+  const leaves = keysOf(json, [])
+  const keys = [...leaves, ...replaced.filter(({ names }) => !leaves.some(leaf => startsWith(leaf.names, names)))]
   if (keys.length === 0) throw badArguments('change: objects merge, so {} changes nothing. reset removes a key')
   for (const [path, { origin }] of given.parts().filter(([, { origin }]) => origin.from === 'environment'))
     if (keys.some(({ names }) => names.every((name, depth) => name === (path[depth] ?? name))))
       throw badArguments(`change: this process gets ${shown(path)} from ${origin.at}. Leave it out, or change that`)
   const entries = Object.entries(json).map(([name, value]) => ({ names: [name], value }))
-  const edit: Edit = draft => draft.set(entries)
-  return perform(target, { keys, isExact: true, edit, prepare: draft => edit(draft).then(() => []) }, options)
+  const edit: Edit = draft => draft.set(entries, replaced)
+  return perform(target, { keys, replaced, isExact: true, edit, prepare: draft => edit(draft).then(() => []) }, options)
 }
 
-export function resetSettings(target: ChangeTarget, given: unknown, options: CallOptions): Promise<void> {
-  checkCallOptions(options, callNames)
-  const words: unknown[] = [given].flat()
-  if (words.length === 0 || !words.every(word => typeof word === 'string'))
-    throw badArguments("reset takes a key, such as 'tls.port', or a list of keys")
-  const keys = words.map(keyOf)
-  refuseOverlaps(keys)
+export function resetSettings(target: ChangeTarget, given: unknown, options: ResetOptions): Promise<void> {
+  checkCallOptions(options, resetNames)
+  const refusal = "reset takes a key, such as 'tls.port', or a list of keys"
+  const keys = keysIn(given, refusal)
+  if (keys.length === 0) throw badArguments(refusal)
   // An optional setting without a value is in no instance's list of keys.
   const isOwn = ({ names: parts }: Key): boolean =>
     placeVariables([{ name: '', text: '', parts, isDerived: false }], target.given, target.sources.schema)[0]!.isAsked
@@ -80,13 +89,24 @@ export function resetSettings(target: ChangeTarget, given: unknown, options: Cal
   return perform(target, { keys, isExact: false, edit: draft => draft.unset(keys), prepare }, options)
 }
 
-async function perform({ sources }: ChangeTarget, request: Request, options: CallOptions): Promise<void> {
+function keysIn(given: unknown, refusal: string): Key[] {
+  const words: unknown[] = [given].flat()
+  if (!words.every(word => typeof word === 'string')) throw badArguments(refusal)
+  const keys = words.map(keyOf)
+  refuseOverlaps(keys)
+  return keys
+}
+
+async function perform({ sources }: ChangeTarget, request: Request, options: ResetOptions): Promise<void> {
   const { path, hasCodec } = sources
+  const { timeout, skipUnanswered = false } = options
+  if (typeof skipUnanswered !== 'boolean') throw badArguments('skipUnanswered must be true or false')
+  const revision = options.revision === undefined ? undefined : parseRevision(options.revision)
   const zk = sources.zk.withCodec(raw)
-  const { clock, queuedCalls, durability } = internalsOf(zk)
+  const { clock, queuedCalls, durability, warn } = internalsOf(zk)
   const limits = new AbortController()
   const { signal } = limits
-  const ms = options.timeout ?? queuedCalls.timeoutMs
+  const ms = timeout ?? queuedCalls.timeoutMs
   const cleanUp = onLimits(clock, { ms, signal: options.signal, isAwaited: true }, limit =>
     limits.abort(
       limit === 'signal'
@@ -94,10 +114,21 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Cal
         : new ZooKeeperError('OPERATION_TIMEOUT', `not done after ${ms} ms`),
     ),
   )
-  const progress: Progress = { isWritten: false, awaited: [] }
-  const onRound = (awaited: readonly Instance[]): void => {
-    progress.awaited = awaited
-  }
+  const first = new SettingsDraft(zk, path, signal, { isExact: request.isExact, isJsonOnly: hasCodec })
+  const change = new KeyChange(first, {
+    keys: [...request.keys, ...(request.replaced ?? [])],
+    revision,
+    repeatsConflicts: true,
+  })
+  let awaited: readonly Instance[] = []
+  const waiting = (usualMs: number) => ({
+    timeoutMs: skipUnanswered ? Math.min(SKIP_MS, ms / 4) : (timeout ?? usualMs),
+    signal,
+    onRound: (open: readonly Instance[]) => {
+      awaited = open
+    },
+  })
+  const warnings = new Set<string>()
   const former = turns.get(sources) ?? Promise.resolve()
   const turn = Promise.withResolvers<void>()
   turns.set(
@@ -105,43 +136,37 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Cal
     former.then(() => turn.promise),
   )
   try {
+    void awaitAtMost(clock, { ms: CLOSE_DELAY_MS }, turn.promise).then(queuedCalls.delayClose())
     await awaitAtMost(clock, { signal }, former, () => signal.throwIfAborted())
-    let draft: SettingsDraft
-    do {
-      draft = new SettingsDraft(zk, path, signal, { isExact: request.isExact, isJsonOnly: hasCodec })
-      progress.draft = draft
+    await change.write(async draft => {
       // The list needs the command's rights, so it also refuses a call that changes nothing.
       const [unknown, present] = await Promise.all([request.prepare(draft), listConsumers(zk, path, { signal })])
-      requireCheckable(draft.znodes)
-      const asking = { timeoutMs: options.timeout ?? CHECK_MS, signal, onRound, present }
-      const checked = draft.znodes.length === 0 ? undefined : await checkChange(zk, path, draft.znodes, asking)
-      await requirePassed(draft, request.keys, checked, unknown)
-      for (const warning of checked?.warnings ?? [])
-        internalsOf(zk).warn(withoutSecrets(warning, request, sources), { path })
-    } while (!(await isWritten(draft)))
-    progress.isWritten = true
+      return async () => {
+        requireCheckable(draft.znodes)
+        const replaced = request.replaced?.map(({ key }) => key)
+        const asking = { ...waiting(CHECK_MS), present, replaced, skipUnanswered }
+        const checked = draft.znodes.length === 0 ? undefined : await checkChange(zk, path, draft.znodes, asking)
+        awaited = []
+        await requirePassed(draft, request.keys, checked, unknown)
+        for (const warning of checked?.warnings ?? []) warnings.add(warning)
+        return true
+      }
+    })
+    const { draft } = change
     // An earlier call may have written it, and have given up on the store.
     if (!draft.hasChanges) await durability.stored(undefined, signal)
-    const { change, isStillInTree } = toConfirm(draft, request.edit)
-    const waiting = { timeoutMs: options.timeout ?? CONFIRM_MS, signal, isStillInTree, onRound }
-    const { problems } = await confirmChange(zk, change, waiting)
+    const { written, isStillInTree } = change.toConfirm(request.edit)
+    // The instances that used the change at its check may have stopped since.
+    const confirming = { ...waiting(CONFIRM_MS), isStillInTree, mayBeUnused: true }
+    const { problems, leftOut } = await confirmChange(zk, written, confirming)
+    for (const warning of leftOut) warnings.add(warning)
     if (problems.length > 0) throw new ZooKeeperError('NOT_CONFIRMED', problems.join('; '))
   } catch (error) {
-    throw failureOf(error, signal, progress, request, sources)
+    throw failureOf(error, signal, change, awaited, request, sources)
   } finally {
     cleanUp()
     turn.resolve()
-  }
-}
-
-/** False after a conflict. */
-async function isWritten(draft: SettingsDraft): Promise<boolean> {
-  try {
-    await draft.write()
-    return true
-  } catch (error) {
-    if (hasCode(error, 'BAD_VERSION')) return false
-    throw error
+    for (const warning of warnings) warn(withoutSecrets(warning, request, sources), { path })
   }
 }
 
@@ -155,24 +180,26 @@ async function requirePassed(
   if (refusals.length > 0) {
     const findings = instances.flatMap(({ consumers }) => consumers.flatMap(each => each.findings))
     const distinct = new Map(findings.filter(({ kind }) => kind === 'refused').map(each => [each.name, each]))
-    const issues = Array.from(distinct.values(), ({ name, why = 'is refused' }) => ({
-      path: keys.find(({ key }) => key === name)?.names ?? name.split('.').filter(Boolean),
-      message: why,
-    }))
-    throw new ZooKeeperError('INVALID_DATA', refusals.join('; '), { issues })
+    const pathOf = (name: string) => keys.find(({ key }) => key === name)?.names ?? name.split('.').filter(Boolean)
+    const issues = [...distinct.values()].flatMap(({ name, why: message = 'is refused', drops = [name] }) =>
+      drops.map(each => ({ path: pathOf(each), message })),
+    )
+    const remedy = checked?.hasDrops ? ['Give those keys too, or name the section in the option replace'] : []
+    throw new ZooKeeperError('INVALID_DATA', [refusals.join('; '), ...remedy].join('. '), { issues })
   }
   if (unanswered.length > 0)
     throw new ZooKeeperError(cannotAsk ? 'UNIMPLEMENTED' : 'NOT_CHECKED', unanswered.join('; '))
   const unused = [...(checked?.unused ?? []), ...unknown]
   if (unused.length === 0) return
-  const meant = keys.length > SUGGESTIONS_MAX ? [] : await suggestions(draft, keys)
+  const meant = await suggestions(draft, keys)
   throw new ZooKeeperError('BAD_ARGUMENTS', [unused.join('; '), ...meant].join('. '))
 }
 
 function failureOf(
   thrown: unknown,
   limits: AbortSignal,
-  { draft, isWritten, awaited }: Progress,
+  change: KeyChange,
+  awaited: readonly Instance[],
   request: Request,
   sources: Sources,
 ): unknown {
@@ -183,11 +210,11 @@ function failureOf(
   const why = withoutSecrets([reasonIn(error), ...silent].join('; '), request, sources)
   const issues = error.issues?.map(issue => ({ path: secrets.shown(issue.path), message: issue.message }))
   const cause = error.code === 'ABORTED' ? error.cause : undefined
-  if (isWritten) {
+  if (change.isWritten) {
     const message = `the change of ${path} was written, and is not undone, but it is not confirmed: ${why}`
     return new ZooKeeperError('NOT_CONFIRMED', message, { path, cause, outcome: 'unknown' })
   }
-  const outcome = draft?.isSent && thrown instanceof ZooKeeperError ? thrown.outcome : 'not-applied'
+  const outcome = change.isInDoubt ? 'unknown' : 'not-applied'
   const state = outcome === 'unknown' ? `the change of ${path} may have been written` : `nothing was written to ${path}`
   return new ZooKeeperError(silent.length > 0 ? 'NOT_CHECKED' : error.code, `${state}: ${why}`, {
     path,

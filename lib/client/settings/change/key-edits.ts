@@ -1,9 +1,8 @@
-/** The keys of a change of settings, and what follows its write. `Settings` and `vivarium settings` share it. */
+/** The keys of a change of settings, and which of them the instances know. */
+import type { ConsumerState } from '../../../model/messages/consumers.ts'
 import { nearest } from '../../../platform/nearest.ts'
-import type { Change } from '../../calls/confirmation.ts'
-import { listWithKeys, serverPathOf } from '../../calls/consumer-list.ts'
-import type { Client } from '../../client.ts'
-import { internalsOf } from '../../session/client-internals.ts'
+import { fullKey } from '../../calls/change-check.ts'
+import { acrossConnections, listWithKeys, serverPathOf } from '../../calls/consumer-list.ts'
 import { except } from '../../session/reply-error.ts'
 import { badArguments } from '../../values/client-options.ts'
 import { DEPTH_MAX } from '../merged-sources.ts'
@@ -15,8 +14,9 @@ export interface Key {
   readonly names: readonly string[]
 }
 
-/** Makes the same changes in any draft. */
-export type Edit = (draft: SettingsDraft) => Promise<unknown>
+/** With more keys, an error has no suggestions. */
+const SUGGESTIONS_MAX = 20
+const NEIGHBOURS_SHOWN = 10
 
 /** Throws BAD_ARGUMENTS. @example keyOf('limits.example\\.org').names // ['limits', 'example.org'] */
 export function keyOf(word: string): Key {
@@ -39,38 +39,47 @@ export async function unknownKeys(draft: SettingsDraft, absent: readonly Key[]):
   return absent.filter(({ key }) => !isKnown(key, known)).map(({ key }) => `no instance uses ${key} of ${draft.path}`)
 }
 
-/** One question for each key that is close to one of the instances. */
+/** For each key that no instance reads: the key that it is close to, or else the keys of its section. */
 export async function suggestions(draft: SettingsDraft, keys: readonly Key[]): Promise<string[]> {
-  const known = await knownKeys(draft)
+  const known = keys.length > SUGGESTIONS_MAX ? [] : await knownKeys(draft)
   const lower = known.map(name => name.toLowerCase())
-  return keys.flatMap(({ key }) => {
-    const meant = isKnown(key, known) ? undefined : nearest(key, lower)
-    return meant === undefined ? [] : `Did you mean ${known[lower.indexOf(meant)]}?`
+  const lines = keys.flatMap(({ key, names }) => {
+    const meant = nearest(key, lower)
+    if (meant !== undefined && !isKnown(key, known)) return `Did you mean ${known[lower.indexOf(meant)]}?`
+    if (isKnown(key, known)) return []
+    const sections = names.map((_, depth) =>
+      names
+        .slice(0, depth)
+        .map(name => `${name}.`)
+        .join(''),
+    )
+    const beside = sections
+      .map(section => known.filter(name => name.startsWith(section)))
+      .findLast(all => all.length > 0)
+    if (beside === undefined) return []
+    return `The instances read ${beside.slice(0, NEIGHBOURS_SHOWN).join(', ')}${beside.length > NEIGHBOURS_SHOWN ? ' and more' : ''}`
   })
+  return [...new Set(lines)]
 }
 
-/** What `confirmChange` needs to know about a draft that is written. */
-export function toConfirm(draft: SettingsDraft, edit: Edit) {
-  const { zk, path, znodes } = draft
-  const [only] = znodes.length === 1 ? znodes : []
-  const change: Change = { path: only?.path ?? path, isRecursive: !only, zxid: internalsOf(zk).lastZxidSeen(), znodes }
-  // A later change of other keys has not replaced this one.
-  const isStillInTree = async (): Promise<boolean> => {
-    const again = draft.anew()
-    const isSame = edit(again).then(() => !again.hasChanges)
-    return (await except(['BAD_ARGUMENTS', 'FILE_INVALID'], isSame)) === true
-  }
-  return { change, isStillInTree }
-}
-
-/** The keys of the instances' settings, as they are typed after the path. */
-async function knownKeys({ zk, path, signal }: { zk: Client; path: string; signal: AbortSignal }): Promise<string[]> {
-  const dotted = (at: string) => (at === '/' ? '.' : `${at.replaceAll('/', '.')}.`)
-  const prefix = dotted(serverPathOf(zk, path))
-  const list = await except('UNIMPLEMENTED', listWithKeys(zk, path, signal))
+/** The keys of the instances' settings, as they are typed after the path. None lies inside a secret. */
+async function knownKeys({ zk, path, signal }: SettingsDraft): Promise<string[]> {
+  const prefix = fullKey(serverPathOf(zk, path))
+  const list = await except(
+    'UNIMPLEMENTED',
+    acrossConnections(() => listWithKeys(zk, path, signal)),
+  )
   const consumers = list?.instances.flatMap(each => each.consumers) ?? []
-  const all = new Set(consumers.flatMap(each => each.keys?.map(({ name }) => dotted(each.path) + name) ?? []))
+  const all = new Set(consumers.flatMap(each => inputsOf(each).map(name => fullKey(each.path) + name)))
   return [...all].filter(name => name.startsWith(prefix)).map(name => name.slice(prefix.length))
+}
+
+/** The keys of the output stand in for those that the schema does not declare, such as the entries of a record. */
+function inputsOf({ keys = [], inputKeys }: ConsumerState): string[] {
+  const names = keys.map(({ name }) => name)
+  return inputKeys === undefined
+    ? names
+    : [...inputKeys, ...names.filter(name => inputKeys.some(key => name.startsWith(`${key}.`)))]
 }
 
 function isKnown(key: string, known: readonly string[]): boolean {

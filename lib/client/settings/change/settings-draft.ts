@@ -6,9 +6,9 @@
 import { ZooKeeperError } from '../../../model/errors.ts'
 import type { Acl } from '../../../model/tree/acl.ts'
 import { joinPath } from '../../../model/tree/path.ts'
-import { overtaken, type ProposedZnode, requireUnchanged } from '../../calls/change-check.ts'
+import { overtaken, type ProposedZnode } from '../../calls/change-check.ts'
 import { changedFields } from '../../calls/confirmation.ts'
-import { type MultiOp, op } from '../../calls/transaction.ts'
+import type { TransactionView } from '../../calls/transaction-view.ts'
 import type { Client } from '../../client.ts'
 import { except } from '../../session/reply-error.ts'
 import { badArguments } from '../../values/client-options.ts'
@@ -16,9 +16,10 @@ import { hasMarks, unmarkChanges } from '../../values/default-marks.ts'
 import { isPlainObject } from '../../values/frozen.ts'
 import { aclOfNearest } from '../../values/inherited-acl.ts'
 import type { Stat } from '../../values/stat.ts'
+import { startsWith } from '../declared-keys.ts'
 import { lettersOf } from '../environment.ts'
 import { isEnvFile } from '../file-znodes.ts'
-import { DEPTH_MAX, fieldOf } from '../merged-sources.ts'
+import { DEPTH_MAX, fieldOf, valueAt } from '../merged-sources.ts'
 import { jsonReading } from '../readings.ts'
 import { jsonOrText } from '../tree-source.ts'
 import { withFields, withoutFields } from './json-edit.ts'
@@ -55,6 +56,10 @@ interface DraftOptions {
 
 interface Named {
   readonly names: readonly string[]
+}
+
+export interface Valued extends Named {
+  readonly value: unknown
 }
 
 export class SettingsDraft {
@@ -106,12 +111,42 @@ export class SettingsDraft {
     return place
   }
 
-  /** Call it once. An object merges into the present one, as that of a variable does. */
-  async set(values: readonly (Named & { readonly value: unknown })[]): Promise<void> {
-    const placed = (await Promise.all(values.map(({ names, value }) => this.#placed(names, value)))).flat()
+  /**
+   * `deciding`: the znode that gives a key its value, and those below it on the way to the key or inside the key.
+   * `ends`: those of them of which a further child would concern the key.
+   */
+  async statsOf(names: readonly string[]): Promise<Record<'deciding' | 'ends', (Stat | undefined)[]>> {
+    const places = await this.#placesOf(names)
+    const { znode, field } = places.at(-1)!
+    const ends = field.length === 0 ? await this.allStats(znode.path) : [znode.stat]
+    const giving = places.findLastIndex(({ value }) => value !== undefined)
+    return { deciding: [...places.slice(Math.max(giving, 0)).map(each => each.znode.stat), ...ends], ends }
+  }
+
+  /** Those of the znodes that it sets or deletes. */
+  get editedStats(): (Stat | undefined)[] {
+    return Array.from(this.#texts.keys(), ({ stat }) => stat)
+  }
+
+  /** Reads all znodes at and below `path`. */
+  async allStats(path = this.path): Promise<Stat[]> {
+    const { stat, children } = await this.#znodeAt(path)
+    const below = await Promise.all(Array.from(children, name => this.allStats(joinPath(path, name))))
+    return stat === undefined ? [] : [stat, ...below.flat()]
+  }
+
+  /**
+   * Call it once. An object merges into the present one, as that of a variable does.
+   * @param replaced these lose the keys that their values lack. The others stay in their znodes, under their ACLs.
+   */
+  async set(values: readonly Valued[], replaced: readonly Valued[] = []): Promise<void> {
+    const surplus = (await Promise.all(replaced.map(({ names, value }) => this.#surplus(names, value)))).flat()
+    await this.unset(surplus)
+    const isReplaced = (names: readonly string[]) => replaced.some(each => startsWith(names, each.names))
+    const placed = (await Promise.all(values.map(({ names, value }) => this.#placed(names, value, isReplaced)))).flat()
     for (const [znode, edits] of Map.groupBy(placed, each => each.znode)) {
       const text = withoutFields(
-        znode.before,
+        this.#texts.get(znode) ?? znode.before,
         edits.flatMap(({ field }) => variableNames(znode, field)),
       )
       const { field, value } = edits[0]!
@@ -121,7 +156,9 @@ export class SettingsDraft {
       this.#texts.set(znode, mayBePlain && isPlainText(value) ? value : withValues(object, edits))
       this.#fields.set(
         znode,
-        edits.flatMap(each => changedFields(undefined, each.value, each.field)),
+        edits.flatMap(({ value, field }) =>
+          isEmpty(value) ? field.join('.') : changedFields(undefined, value, field),
+        ),
       )
     }
   }
@@ -138,22 +175,19 @@ export class SettingsDraft {
     return keys.filter((_, index) => found[index]!.length === 0)
   }
 
-  /** In one transaction. Rejects with BAD_VERSION if a znode has changed since it was read. */
+  /** In one transaction. Rejects with BAD_VERSION if a znode or its list of children has changed since it was read. */
   async write(): Promise<void> {
     if (!this.hasChanges) return
     const { zk, signal } = this
     const read = await Promise.all(this.#read.values())
     const root = read[0]!
-    const [acl] = await Promise.all([
-      root.stat === undefined ? this.#aclOfRoot() : undefined,
-      ...read.map(({ path, stat }) => requireUnchanged(zk, path, stat, signal)),
-    ])
+    const acl = root.stat === undefined ? await this.#aclOfRoot() : undefined
     // Children come before their parents, as a deletion needs it.
-    const steps = read.toReversed().map(znode => this.#stepOf(znode))
+    const steps = (view: TransactionView<Uint8Array>) => read.toReversed().map(znode => this.#addSteps(view, znode))
     this.isSent = true
     const written: Promise<unknown> =
       acl === undefined
-        ? zk.multi(steps, { signal })
+        ? zk.transact(steps, { signal, attemptsMax: 1 })
         : zk.create(root.path, Buffer.from(this.#texts.get(root)!), { signal, acl, parents: true })
     const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NOT_EMPTY', ...(acl ? [] : (['NO_NODE'] as const))] as const
     if ((await except(conflicts, written)) === undefined) throw overtaken(this.path)
@@ -168,20 +202,42 @@ export class SettingsDraft {
     throw new ZooKeeperError('NO_AUTH', why, { path })
   }
 
-  async #placed(names: readonly string[], value: unknown): Promise<Placed[]> {
+  async #placed(
+    names: readonly string[],
+    value: unknown,
+    isReplaced: (names: readonly string[]) => boolean,
+  ): Promise<Placed[]> {
     const { znode, field, value: old } = await this.placeOf(names)
     const isOfZnodes = field.length === 0 && znode.children.size > 0
     const merges = isPlainObject(value) && (isPlainObject(old) || isOfZnodes) && names.length < DEPTH_MAX
-    if (!merges) return [{ znode, field, value }]
-    return (await Promise.all(Object.entries(value).map(([name, part]) => this.#placed([...names, name], part)))).flat()
+    // Without its `{}`, a section whose znodes are deleted would go back to its default.
+    if (!merges || (isEmpty(value) && isReplaced(names))) return [{ znode, field, value }]
+    const parts = Object.entries(value).map(([name, part]) => this.#placed([...names, name], part, isReplaced))
+    return (await Promise.all(parts)).flat()
   }
 
-  #stepOf(znode: Znode): MultiOp<Uint8Array> {
+  /** The keys inside a key that the tree has, and `value` lacks. */
+  async #surplus(names: readonly string[], value: unknown): Promise<Named[]> {
+    const stored = (await this.#placesOf(names)).flatMap(({ znode, field, value: old }) => [
+      ...(isPlainObject(old) ? Object.keys(old) : []),
+      ...(field.length === 0 ? znode.children : []),
+    ])
+    const inner = Array.from(new Set(stored), async name => {
+      const part = valueAt(value, [name])
+      return part === undefined ? [{ names: [...names, name] }] : this.#surplus([...names, name], part)
+    })
+    return (await Promise.all(inner)).flat()
+  }
+
+  /** Unlike a version, a zxid tells a znode from a recreated one. A new child could override a key. */
+  #addSteps(view: TransactionView<Uint8Array>, znode: Znode): void {
+    const { path, stat } = znode
+    const { checks, requests } = view.recorded
     const text = this.#texts.get(znode)
-    const options = { version: znode.stat?.version }
-    if (text === null) return op.delete(znode.path, options)
-    if (text === undefined || text === znode.before) return op.check(znode.path, options)
-    return op.set(znode.path, Buffer.from(text), options)
+    checks.push({ path, step: requests.unchangedStep(path, 'data', stat?.mzxid) })
+    checks.push({ path, step: requests.unchangedStep(path, 'children', stat?.pzxid) })
+    if (text === null) view.delete(path)
+    else if (text !== undefined && text !== znode.before) view.set(path, Buffer.from(text))
   }
 
   async #delete(znode: Znode): Promise<void> {
@@ -223,6 +279,10 @@ export class SettingsDraft {
     }
     return { path, stat: found?.stat, children, before, value }
   }
+}
+
+function isEmpty(value: unknown): boolean {
+  return isPlainObject(value) && Object.keys(value).length === 0
 }
 
 function hasKey({ znode, field, value }: Place): boolean {

@@ -14,6 +14,7 @@ const tones: Record<ConsumerRow['state'], Tone> = {
   'no access': 'bad',
   behind: 'warn',
   'no answer': 'warn',
+  'left out': 'warn',
 }
 
 export function settingsScreen(): Screen {

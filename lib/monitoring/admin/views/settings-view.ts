@@ -5,9 +5,9 @@ import type { Answers } from '../page/answers.ts'
 import { folded, ifReadable, type TreeReads } from './tree-reads.ts'
 
 export async function settingsView({ zk }: TreeReads, filter: string): Promise<Answers['settings']> {
-  const { instances } = await listWithKeys(zk, '/')
+  const { instances, leftOut } = await listWithKeys(zk, '/')
   // An instance without an answer may follow any path.
-  const rows = rowsOf(instances)
+  const rows = rowsOf(instances, leftOut)
     .filter(({ path = filter, service, instance }) =>
       [path, service, instance].some(text => text !== undefined && folded(text).includes(folded(filter))),
     )

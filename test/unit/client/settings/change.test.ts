@@ -91,7 +91,7 @@ describe('W23: a change of settings from code', () => {
     expect(await stored()).to.equal('{"retries":5,"hosts":[]}')
   })
 
-  it('takes 8 round trips: three reads, the write, and two polls each to check and to confirm', async () => {
+  it('takes 7 round trips: two reads, the write, and two polls each to check and to confirm', async () => {
     await settings(await other(), PATH, { defaults })
     await config.change({ retries: 3 })
     let [inFlight, roundTrips] = [0, 0]
@@ -104,7 +104,7 @@ describe('W23: a change of settings from code', () => {
     for (const change of [() => config.change({ retries: 4 }), () => config.reset('retries')]) {
       roundTrips = 0
       await ensemble.run(change())
-      expect(roundTrips).to.equal(8)
+      expect(roundTrips).to.equal(7)
     }
   })
 
@@ -162,7 +162,7 @@ describe('W23: a change of settings from code', () => {
   })
 
   it('refuses a key that no instance uses, and names a similar one', async () => {
-    for (const call of [() => config.change({ retrys: 3 } as never), () => config.reset('retrys')])
+    for (const call of [() => config.change({ retrys: 3 } as never), () => config.reset('retrys' as string)])
       expect((await unwritten(call(), 'BAD_ARGUMENTS')).message).to.include('Did you mean retries?')
   })
 
@@ -247,11 +247,51 @@ describe('W23: a change of settings from code', () => {
     expect(message).to.match(/was written.*orders .* overrides retries with APP_RETRIES/)
   })
 
-  it('says that it may have written, if the write has no answer', async () => {
+  it('finds out that a write without an answer has taken effect, also under a revision', async () => {
     const lost = new ZooKeeperError('CONNECTION_LOSS', 'no answer', { outcome: 'unknown' })
     beforeWrite(write => write().then(() => Promise.reject(lost)))
+    await config.change({ retries: 4 }, { revision: config.revision })
+    expect([config.value.retries, (await zk.get(PATH)).stat.version]).to.deep.equal([4, 0])
+  })
+
+  it('says that it may have written, if the write has no answer and it cannot find out', async () => {
+    const lost = new ZooKeeperError('CONNECTION_LOSS', 'no answer', { outcome: 'unknown' })
+    undo = replaceMethod(SettingsDraft.prototype, 'write', () => {
+      return async function (this: SettingsDraft) {
+        this.isSent = true
+        throw lost
+      }
+    })
     const { outcome, message } = await refused(config.change({ retries: 4 }), 'CONNECTION_LOSS')
     expect([outcome, message.includes('may have been written')]).to.deep.equal(['unknown', true])
+  })
+
+  it('overwrites no key of a change that is written at the same moment', async () => {
+    await config.change({ retries: 3 })
+    const there = await settings(await other(), PATH, { defaults })
+    // Both have passed their checks, so only the write itself can notice the other one.
+    const [both, writes] = [Promise.withResolvers<void>(), new Set<SettingsDraft>()]
+    undo = replaceMethod(SettingsDraft.prototype, 'write', write => {
+      return async function (this: SettingsDraft) {
+        if (writes.add(this).size === 2) both.resolve()
+        await both.promise
+        await write.call(this)
+      }
+    })
+    await Promise.all([config.change({ limits: { a: 1 } }), there.change({ limits: { b: 2 } })])
+    expect([config.value.limits, writes.size]).to.deep.equal([{ a: 1, b: 2 }, 3])
+  })
+
+  it('ends before the close of its client', async () => {
+    const there = await settings(await other(), PATH, { defaults })
+    let closed: Promise<void> | undefined
+    beforeWrite(write => {
+      closed = zk.close()
+      return write()
+    })
+    await config.change({ retries: 4 })
+    await closed
+    expect(there.value.retries).to.equal(4)
   })
 
   it("needs the command's rights, and protects a new znode as its parent is", async () => {

@@ -137,6 +137,6 @@ describe('a variable', () => {
     const variables = Object.fromEntries(Array.from({ length: 2000 }, (_, n) => [`APP_T${n}__URL`, 'a']))
     const found = await read({ schema: { '~standard': { version: 1, vendor: 'test', validate } } }, variables)
     expect(Object.keys(found as object)).to.have.lengthOf(2000)
-    expect(validations).to.be.at.most(6)
+    expect(validations).to.be.at.most(12)
   })
 })

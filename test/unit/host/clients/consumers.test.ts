@@ -30,13 +30,13 @@ describe('the consumers of a peer', () => {
   })
 
   it('name the former member that a silent session came from', async () => {
-    const sessions = { all: () => [{ session: '01aa' }, { session: '02aa' }], has: () => true, get: () => undefined }
+    const all = () => ['01aa', '02aa'].map(session => ({ session, password: new Uint8Array(16) }))
+    const sessions = { all, has: () => true, get: () => undefined }
     const replica = { sessions, tree: { get: () => ({ acl: [] }) } }
     const fleet = new FleetConsumers({
-      id: 2,
       core: { replica, status: { appliedList: { members: [{ id: 2 }] } } },
       access: { permits: () => true },
-      own: () => ({ instances: [], uninvolved: [], watchers: 0 }),
+      rounds: { ask: () => new Map([[2, { instances: [], uninvolved: [], watchers: 0 }]]) },
     } as never)
     const list = await fleet.list({ path: '/' }, { identities: [], address: undefined }, new AbortController().signal)
     expect(list!.instances.map(({ name }) => name)).to.deep.equal([
