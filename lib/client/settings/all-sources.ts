@@ -21,7 +21,10 @@ interface Merged {
   readonly errors: readonly SchemaIssue[]
   /** The variables whose settings the schema does not ask for. */
   readonly unasked: readonly string[]
-  /** The schema's defaults that a variable drops. Call it once, before `given` is validated. Throws as the schema does. */
+  /**
+   * Adds the schema's defaults that a variable would drop. Call it once, before `given` is validated.
+   * Returns an issue for each one that cannot be kept. Throws what the schema throws.
+   */
   completed(): readonly SchemaIssue[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * A variable for one key of a section would end the schema's default for that section (section-defaults.ts). So the other
- * values of that default join the input, where the schema reads them back unchanged (W25).
+ * A variable for one key of a section would end the schema's default for that section (section-defaults.ts).
+ * So the other values of that default join the input, where the schema reads them back unchanged (W25).
  */
 import type { SchemaIssue } from '../../model/errors.ts'
 import { isSameValue } from '../values/frozen.ts'

@@ -1,6 +1,6 @@
 /**
- * A schema's default for a whole section applies only while the input lacks that section. So the first key that a source
- * gives takes the default from all others (W25). This file finds those keys by trial validations.
+ * A schema's default for a whole section applies only while the input lacks that section. So the first key that a
+ * source gives takes the default from all others (W25). This file finds those keys by trial validations.
  *
  * - A key is not dropped if its value follows from a given key, or if the given keys choose another variant of a union.
  * - If the output does not show which of the two holds, the key counts as dropped.
@@ -69,7 +69,10 @@ export function mayHaveDefault(section: Path, before: unknown, after: unknown, d
   return Boolean(partAt(before, section)) || (partAt(after, section) === undefined && declared.has(section))
 }
 
-/** The keys of the output that lose their values with the section's default. @param before differs from `after` only in this section, unless the schema refuses that */
+/**
+ * The keys of the output that lose their values with the section's default.
+ * @param before differs from `after` only in this section, unless the schema refuses that
+ */
 export function droppedKeys(
   schema: Schema,
   section: Path,

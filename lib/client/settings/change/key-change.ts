@@ -1,7 +1,7 @@
 /**
  * The attempts of one change of keys, for `Settings` and for `vivarium settings`.
  *
- * - Each attempt reads the znodes, compares the revision, has the change checked, and writes behind checks of its reads.
+ * - Each attempt reads the znodes, compares the revision, has the change checked, and writes if they are unchanged.
  * - A lost connection repeats the attempt, so a member that stops fails no change (W24).
  */
 import { hasCode, ZooKeeperError } from '../../../model/errors.ts'
