@@ -50,6 +50,7 @@ export type { Mirror, MirrorOptions, MirrorState } from './client/mirror/mirror.
 export type { MirroredZnode } from './client/mirror/mirror-copy.ts'
 export type { MirrorSnapshot } from './client/mirror/mirror-snapshot.ts'
 export type { ClientState, SessionInfo } from './client/session/session-types.ts'
+export type { ChangeOptions, ResetOptions, SettingsKey, SettingsKeys } from './client/settings/change-options.ts'
 export type { Explanation, Settings, SettingsChange } from './client/settings/live-settings.ts'
 export { type Defaults, type SchemaInput, type SettingsOptions, settings } from './client/settings/settings.ts'
 export type { SharedMapOptions, SharedOptions } from './client/shared/open-shared.ts'

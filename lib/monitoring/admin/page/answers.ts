@@ -336,6 +336,8 @@ export interface Changed {
   readonly count: number | undefined
   /** Why the store does not have it yet. */
   readonly warning: string | undefined
+  /** The instances that lack it, refuse it or were left out, as lines. Absent if there is none. */
+  readonly unconfirmed?: readonly string[]
 }
 
 /** By the name in `-/api/NAME`. */

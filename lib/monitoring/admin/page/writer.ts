@@ -94,11 +94,12 @@ export class Writer {
     this.element.focus()
     setBusy(true)
     try {
-      const { changed, isRepeated } = await this.#send(change, checked !== undefined)
+      const { changed, isRepeated } = await this.#send(change, checked?.hasPassed)
       const { outcome, isWhole } = this.#outcomeOf(change, changed, isRepeated)
       if (!isWhole) await showWarning(outcome, undefined)
       // An attempt without an answer may have written.
       if (changed.warning !== undefined && (changed.count !== 0 || isRepeated)) await showUnstored(changed.warning)
+      if (changed.unconfirmed !== undefined) await showUnconfirmed(changed.unconfirmed)
       setBusy(false)
       replace(this.element)
       this.#beforeDone?.()
@@ -119,14 +120,16 @@ export class Writer {
     return { isWhole, outcome: `${count(changed.count)} of ${count(wanted)} ${words}${isWhole ? '' : others}.` }
   }
 
-  async #send(change: Change, isChecked: boolean): Promise<{ changed: Changed; isRepeated: boolean }> {
+  /** @param hasPassed undefined if the instances have not checked the change */
+  async #send(change: Change, hasPassed: boolean | undefined): Promise<{ changed: Changed; isRepeated: boolean }> {
     const text = JSON.stringify(change)
     if (this.#inDoubt?.change !== text) this.#inDoubt = undefined
     // `randomUUID` needs a secure context.
     const id = this.#inDoubt?.id ?? crypto.getRandomValues(new Uint32Array(4)).join('-')
     for (let attempt = 1; ; attempt++) {
       try {
-        const flags = { ...(isChecked && { checked: 'true' }), ...(this.isInDoubt && { again: 'true' }) }
+        const checked = hasPassed !== undefined && { [hasPassed ? 'checked' : 'anyway']: 'true' }
+        const flags = { ...checked, ...(this.isInDoubt && { again: 'true' }) }
         const changed = await send(change, { attempt: id, ...flags })
         const isRepeated = this.isInDoubt
         this.#inDoubt = undefined
@@ -201,6 +204,11 @@ export class Writer {
 function showUnstored(why: string): Promise<void> {
   const title = 'The change is made, but the store does not have it yet.'
   return showWarning(title, ['It is in effect, and is stored as soon as the store answers.', soft('Details: ', why)])
+}
+
+function showUnconfirmed(lines: readonly string[]): Promise<void> {
+  const shown = lines.map(line => h('div', {}, typed(line)))
+  return showWarning('The change is made, but not every instance has confirmed it.', shown)
 }
 
 /** Resolves when the operator has closed it. */
