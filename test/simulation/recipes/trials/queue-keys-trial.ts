@@ -145,15 +145,17 @@ export const queueKeysTrial: MakeTrial = world => {
     const isOver = (): boolean => !life.lives || (!life.goesOn && items.left === 0)
     while (!isOver()) {
       const concurrency = new BehaviorSubject(2)
-      let running = 0
+      const running = new Set<QueueItem<string>>()
       const counted = (item: QueueItem<string>) =>
         world.noting(async () => {
-          if (++running > concurrency.value) throw new Violation('K23', `${running} items at ${concurrency.value}`)
+          // A removed item holds no slot (K32).
+          const slots = [...running.add(item)].filter(({ lease }) => lease.loss !== 'deleted').length
+          if (slots > concurrency.value) throw new Violation('K23', `${slots} items at ${concurrency.value}`)
           const handler = { life }
           handlers.add(handler)
           await handle(life, item)
           handlers.delete(handler)
-          running--
+          running.delete(item)
         })
       // It is asked every 50 ms.
       const { signal, cancel } = life.givingUp(() => {
