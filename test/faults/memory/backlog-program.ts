@@ -35,7 +35,8 @@ async function fill(item: () => string): Promise<void> {
 
 const commands: Record<string, () => Promise<unknown>> = {
   async start() {
-    zk = await start()
+    // The last upload may take long on a busy machine.
+    zk = await start({ peer: { closeTimeoutMs: 200_000 } })
     await zk.sync('/', { timeout: 200_000 })
   },
   // No later changes that compress well make a new base due.
