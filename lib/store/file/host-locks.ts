@@ -20,7 +20,7 @@ export interface Host {
   readonly temporaryFolders: readonly string[]
   /** Differs between any two machines that run. Undefined if that is unknown. */
   kernel(): Promise<string | undefined>
-  /** Folders that outlast a reboot, so only the boot's own id will do. A clone may have all addresses of its machine. */
+  /** Folders that outlast a reboot. Only the id of the boot will do there, since a clone may keep its addresses. */
   readonly lasting?: { readonly folders: readonly string[]; boot(): Promise<string | undefined> }
 }
 
