@@ -105,7 +105,7 @@ export class Positions {
     else if (this.#isRemote) this.#sync()
     this.#goOn()
     return () => {
-      if (this.#waiters.delete(waiter)) this.#goOn()
+      if (waiter !== this.#overdue && this.#waiters.delete(waiter)) this.#goOn()
     }
   }
 
@@ -206,7 +206,9 @@ export class Positions {
   /** After a failure, the next tick or attachment sends another one. */
   #sync(): void {
     const session = this.#session
-    if (this.#isSyncing || !session.attached || session.end !== undefined) return
+    // A read-only server refuses it.
+    const maySend = this.#isRemote ? session.current : session.attached
+    if (this.#isSyncing || !maySend || session.end !== undefined) return
     const number = ++this.#syncsSent
     const request: Request = { kind: 'sync', path: '/' }
     let isOpen = true

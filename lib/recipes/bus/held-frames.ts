@@ -66,7 +66,7 @@ export class HeldFrames {
     const zxid = statedPosition(bytes)
     if (zxid !== undefined) return void this.#stated.set(link, { zxid })
     const wait = this.#waitFor(link, bytes)
-    if (!isWaiting(wait) && !this.#queues.has(link.id))
+    if (!isWaiting(wait) && (this.#queues.size === 0 || !this.#queues.has(link.id)))
       return this.#dependencies.handle(link, bytes, wait?.reach === 'late')
     const queue = this.#queues.getOrInsertComputed(link.id, () => ({ items: [], bytes: 0, paused: new Set() }))
     queue.items.push({ link, bytes: Buffer.from(bytes), wait })

@@ -327,7 +327,7 @@ export class Mesh {
   }
 
   #heard(link: Link): void {
-    if (link.quietChecks >= SILENT_CHECKS) this.#reached(link.id)
+    if (link.quietChecks >= SILENT_CHECKS && this.#links.get(link.id) === link) this.#reached(link.id)
     link.heard()
   }
 
@@ -447,7 +447,7 @@ export class Mesh {
   }
 
   #arrive(link: Link, bytes: Uint8Array): void {
-    if (this.#links.get(link.id) === link) this.#heard(link)
+    this.#heard(link)
     this.#held.take(link, bytes)
   }
 
