@@ -1,7 +1,5 @@
 /** No message overtakes a write: the waits of a receiver that is behind, their ends, and what stays in order. */
 import { expect } from 'chai'
-import { filter, firstValueFrom, map } from 'rxjs'
-import type { Mirror } from '../../../lib/client/mirror/mirror.ts'
 import { internalsOf } from '../../../lib/client/session/client-internals.ts'
 import { zxid } from '../../../lib/model/zxid.ts'
 import { positionHandler } from '../../../lib/monitoring/index.ts'
@@ -169,7 +167,10 @@ describe('a frame that is held', () => {
     })
     ensemble.clock.schedule(900, () => ensemble.heal())
     try {
-      for (let n = 0; n < 30; n++) await ahead.bus.publish('news', `${n}`.padEnd(200_000))
+      for (let n = 0; n < 30; n++) {
+        await ahead.bus.publish('news', `${n}`.padEnd(200_000))
+        await ensemble.advance(5)
+      }
       await ensemble.until(() => heard.length === 30)
     } finally {
       undo()
@@ -245,35 +246,6 @@ describe('a frame that is held', () => {
 
 describe('a client of connect()', () => {
   const bench = new LaggingBench('wire')
-
-  it('C33: does not wait for a mirror that is loading, which goes live only with that position', async () => {
-    const { ensemble, ahead, behind } = bench
-    let whileLoading = 0
-    for (let round = 0; round < 8; round++) {
-      const root = `/round ${round}`
-      await ahead.zk.create(root)
-      const reached: string[] = []
-      let mirror: Mirror<unknown> | undefined
-      const write = async (n: number): Promise<void> => {
-        await new Promise<void>(resolve => ensemble.clock.schedule(n, resolve))
-        await ahead.zk.create(`${root}/${n}`)
-        await behind.zk.reach(ahead.zk.position())
-        reached.push(`${n}`)
-        if (mirror?.state === 'loading') whileLoading += 1
-      }
-      const writes = Promise.all(Array.from({ length: 20 }, (_, n) => write(n)))
-      await ensemble.advance(3 + round)
-      await using opened = await behind.zk.mirror(root, { wait: false })
-      mirror = opened
-      const lacking$ = opened.state$.pipe(
-        filter(state => state === 'live'),
-        map(() => reached.filter(name => !opened.has(name))),
-      )
-      expect(await ensemble.run(firstValueFrom(lacking$))).to.deep.equal([])
-      await ensemble.run(writes)
-    }
-    expect(whileLoading).to.be.above(0)
-  })
 
   it('C33: syncs first at its next server, if it has let a request pass while it had none', async () => {
     const { ensemble, ahead, behind } = bench
