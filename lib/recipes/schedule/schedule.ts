@@ -177,9 +177,9 @@ export class Schedule {
    * After `signal` has aborted, a running job gets time to finish, 4 s by default, and then `lease.signal` aborts. If
    * the job throws during the stop, another process makes the next attempt. The call resolves when the job has ended.
    *
-   * Rejects if the client ends before `signal` aborts, with SESSION_EXPIRED or CLOSED, and with NO_AUTH. `timeout` limits
-   * each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client runs another job at the
-   * same path. If an observable expression ends without a valid value, so does the call.
+   * Rejects if the client ends before `signal` aborts, with SESSION_EXPIRED or CLOSED, and with NO_AUTH. `timeout`
+   * limits each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client runs another job at
+   * the same path. If an observable expression ends without a valid value, so does the call.
    *
    * If the job returns an observable, the run lasts until that completes. A lost lease, `runTimeoutMs` and the end of
    * the client unsubscribe from it.

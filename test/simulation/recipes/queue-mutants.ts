@@ -24,7 +24,14 @@ export const queueMutants: readonly RecipeMutant[] = [
     name: 'a schedule ends its lease under a run',
     rows: ['K30'],
     scenario: stops,
-    apply: () => replaceMethod(LeadershipEnd.prototype, 'during', () => (_lease, _limitMs, job) => job()),
+    apply: () =>
+      replaceMethod(
+        LeadershipEnd.prototype,
+        'during',
+        () =>
+          <R>(_lease: Lease, _limitMs: number, job: () => Promise<R>) =>
+            job(),
+      ),
   },
   {
     name: 'close() waits for no recipe',
