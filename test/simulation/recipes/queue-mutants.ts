@@ -28,9 +28,7 @@ export const queueMutants: readonly RecipeMutant[] = [
       replaceMethod(
         LeadershipEnd.prototype,
         'during',
-        () =>
-          <R>(_lease: Lease, _limitMs: number, job: () => Promise<R>) =>
-            job(),
+        () => (_lease: Lease, _limitMs: number, job: () => unknown) => job() as never,
       ),
   },
   {
