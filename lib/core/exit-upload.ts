@@ -3,11 +3,13 @@
  * - If all voters have disks, followers answer writes that the leader has only acknowledged (zab/early-commit.ts). So
  *   the exit applies those too, although they may never commit (A44).
  * - With a voter in memory, the store may be the only copy of the tree, and gets only committed txns.
- * - The znode history gets only committed txns. So the leader acknowledges no change of a kept znode (Z36).
+ * - The znode history must not show a change of data that has failed. So the leader acknowledges no change of a kept
+ *   znode (Z36). Locks stay quick: a restore deletes their znodes anyway.
  */
 import { hasVolatileVoter } from '../model/members/ensemble-config.ts'
 import type { Txn } from '../model/messages/txn.ts'
 import type { ReplacedZnode } from '../model/tree/history-piece.ts'
+import { CONTAINER_SENTINEL, sessionOf } from '../model/tree/znode.ts'
 import { isAfter, later, type Zxid } from '../model/zxid.ts'
 import type { Outbox } from './outbox.ts'
 import type { MemberLists } from './quorum/member-lists.ts'
@@ -32,7 +34,7 @@ export class ExitUpload {
 
   /** No follower gets the leader's acknowledgement of this txn, or of a later one, before it is committed. */
   needsCommit(txn: Txn): boolean {
-    return this.#parts.reports.isInHistory(txn) && this.#isOnDisks
+    return this.#parts.reports.isInHistory(txn) && this.#isOnDisks && !this.#isOfLeases(txn)
   }
 
   /**
@@ -45,11 +47,18 @@ export class ExitUpload {
     const last = this.#isOnDisks ? later(log.committed, acked) : log.committed
     for (const proposal of log.installing ? [] : log.unapplied()) {
       if (isAfter(proposal.zxid, last)) break
-      const touched = isAfter(proposal.zxid, log.committed) ? undefined : reports.before(proposal, state.replica)
+      const touched = reports.before(proposal, state.replica)
       state.apply(proposal, now)
       if (touched !== undefined) reports.after(proposal, touched, state.replica)
     }
     return outbox.take().flatMap(effect => (effect.kind === 'replaced' ? effect.states : []))
+  }
+
+  /** Whether it changes only ephemeral znodes, and creates containers. A znode that is not applied yet counts as data. */
+  #isOfLeases(txn: Txn): boolean {
+    if (txn.kind === 'multi') return txn.steps.every(step => step.kind === 'check' || this.#isOfLeases(step))
+    if (txn.kind === 'create') return txn.owner === CONTAINER_SENTINEL || sessionOf(txn.owner) !== undefined
+    return 'path' in txn && sessionOf(this.#parts.state.replica.tree.get(txn.path)?.owner) !== undefined
   }
 
   /** The leader acknowledges nothing while its log has a later list. So this list held at each open acknowledgement. */

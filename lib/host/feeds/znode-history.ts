@@ -85,7 +85,7 @@ export class ZnodeHistoryService {
 
   /**
    * Returns all paths that the core has to report. Undefined if the storage keeps no history for others.
-   * @param acked a new path begins after this txn too, because an exit may upload it without its history (A45)
+   * @param acked a new path begins after this txn too, because an exit may upload it although it fails (A45)
    */
   keepForOthers(kept: FleetHistory, acked: Zxid): readonly string[] | undefined {
     const { store, replica } = this.#dependencies

@@ -185,7 +185,10 @@ export const exitRules = {
     holdsBack(
       'but an earlier one',
       { file: 'lib/core/zab/early-commit.ts', from: 'earlier(held.previous, log.durable)', to: 'log.committed' },
-      zk => zk.delete('/config/member'),
+      zk => zk.create('/config/new'),
+    ),
+    holdsBack('a set beside a lease', { file: EXIT, from: 'txn.steps.every(step', to: 'txn.steps.some(step' }, zk =>
+      zk.multi([op.delete('/config/member'), op.set('/config', 2)]),
     ),
   ],
 
@@ -226,6 +229,21 @@ export const exitRules = {
       from: 'this.parts.znodeHistory?.add(replaced)',
       to: '',
     }),
+    {
+      when: 'and the history of a lease below a kept path',
+      instances: 3,
+      setting: WITH_HISTORY,
+      mutant: [{ file: EXIT, from: 'touched !== undefined', to: 'touched && !isAfter(proposal.zxid, log.committed)' }],
+      async play(fleet, run) {
+        const { zk } = fleet.followers[0]!
+        await zk!.create('/config/former', 1, { parents: true, ephemeral: true })
+        const [isAnswered] = await answeredEarly(fleet, () => zk!.create('/config/lease', 1, { ephemeral: true }))
+        fleet.check(SET_UP, !isAnswered && 'the write has got no answer')
+        const restored = await exitAll(fleet, run, { historyKept })
+        const kinds = (await restored.history('/config/lease')).map(({ kind }) => kind)
+        fleet.check(RULE, `${kinds}` !== 'deleted,created' && `the restored history is ${kinds}`)
+      },
+    },
     {
       when: 'but only commits, if a voter is in memory',
       instances: 3,

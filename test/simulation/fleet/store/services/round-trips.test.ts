@@ -84,6 +84,7 @@ const limits: readonly (readonly [place: string, call: keyof typeof calls, busy:
   ['on disks with a history of /config', 'a write', [1, 7], [1, 7]],
   ['on disks with a history of /config', 'a lock with its release', [2, 14], [2, 14]],
   ['on disks with a history of /config', 'a write of /config', [2, 7], [2, 7]],
+  ['on disks with a history of /locks', 'a lock with its release', [2, 14], [2, 14]],
 ]
 
 describe('at a follower', function () {
@@ -102,7 +103,7 @@ describe('at a follower', function () {
         assert.ok(!isMore, `it costs ${JSON.stringify(costs)}`)
       }
       const hasDisks = place.startsWith('on disks')
-      const history = place.includes('history') && { historyKept: { paths: ['/config'] } }
+      const history = place.includes('history') && { historyKept: { paths: [place.split(' ').at(-1)!] } }
       const setting = { hasJournal: true, storeMs: 0.1, diskMs: hasDisks ? 0.1 : 0, hasDisks, ...history }
       const { violation } = await storeRun({ name: 'round trips', setting, prepare: evenNetwork, play }, 1)
       assert.equal(violation, undefined)
