@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { Queue } from '../../../lib/recipes/index.ts'
-import { openEnsemble } from '../../../lib/testing/index.ts'
+import { Queue } from '../../../../lib/recipes/index.ts'
+import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 describe('a queue whose client renews its session', () => {
   it('K7: does not repeat an unanswered put in the next session', async () => {

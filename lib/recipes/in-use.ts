@@ -1,5 +1,5 @@
 /** Lets the recipe objects of one client share a part while it is in use. A handler may make one for each request. */
-import { type ClientInternals, chrootOf, internalsOf } from '../../client/session/client-internals.ts'
+import { type ClientInternals, chrootOf, internalsOf } from '../client/session/client-internals.ts'
 
 export class InUse<T> {
   readonly #clients = new WeakMap<ClientInternals, Map<string, T>>()
