@@ -43,6 +43,8 @@ export function historyLimits({ paths = ['/'], ...numbers }: HistoryKept): Histo
 /** The history that the members of a fleet keep between them. */
 export type FleetHistory = Pick<HistoryLimits, 'paths' | 'ageMs'>
 
+type Size = Pick<PieceSummary, 'changes' | 'bytes'>
+
 export const NO_HISTORY: FleetHistory = { paths: [], ageMs: 0 }
 
 /** All their paths, for the longest time. Undefined if they have no path. */
@@ -91,6 +93,8 @@ export interface ZnodeHistory {
    * recorded from the zxid on. Without any path, all states are deleted.
    */
   readonly keepForOthers?: ((kept: FleetHistory, applied: Zxid) => void) | undefined
+  /** @internal The `shareOf` its pieces. Only a disk with its member's own history has it, which others must not fill. */
+  readonly usedShare?: (() => number) | undefined
 }
 
 /** What a storage keeps of the history that came with a snapshot. */
@@ -106,6 +110,11 @@ export function adopted(
     coverage: coverageAfter(coverage, limits.paths, zxid),
     pieces: pieces.slice(gone),
   }
+}
+
+/** How much of the limits of size these pieces take at most. With 1, the history is full. */
+export function shareOf(pieces: readonly Size[], limits: Size): number {
+  return pieces.reduce((sum, { bytes, changes }) => sum + Math.max(bytes / limits.bytes, changes / limits.changes), 0)
 }
 
 /** How many of the oldest pieces are over a limit. */

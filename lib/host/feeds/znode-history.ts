@@ -4,12 +4,21 @@
  * - A state is indexed by the txn that replaced it. The current state is read from the tree.
  * - A query sees one consistent moment. If a checkpoint moves states to the disk meanwhile, the query restarts.
  * - A client needs READ in the ACL of the requested state, and in the znode's latest ACL.
+ * - A disk with a history of its own records the paths of other members only while it is at most half full. A busy path
+ *   of one member would otherwise push the older changes out of all disks.
  */
 
 import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../../client/channel/znode-history.ts'
 import type { Replica } from '../../core/replica.ts'
 import type { Access } from '../../core/tree/access.ts'
-import { copyOfPiece, PieceWriter, piecesAfter, piecesFor, statesIn } from '../../model/codec/history-piece.ts'
+import {
+  bytesOfState,
+  copyOfPiece,
+  PieceWriter,
+  piecesAfter,
+  piecesFor,
+  statesIn,
+} from '../../model/codec/history-piece.ts'
 import { ZooKeeperError } from '../../model/errors.ts'
 import { NO_SESSION } from '../../model/ids.ts'
 import { type Identities, Permission } from '../../model/tree/acl.ts'
@@ -17,14 +26,24 @@ import { coveredSince, WHOLE_TREE } from '../../model/tree/history-coverage.ts'
 import type { HistoryImage, HistoryPiece, ReplacedState, ReplacedZnode } from '../../model/tree/history-piece.ts'
 import { bytesOfData } from '../../model/tree/znode-data.ts'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.ts'
-import type { FleetHistory, ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.ts'
+import {
+  type FleetHistory,
+  NO_HISTORY,
+  type ReplacedQuery,
+  shareOf,
+  type ZnodeHistory,
+} from '../../storage/znode-history.ts'
 import { RecentStates } from './recent-states.ts'
 
 interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory
   readonly replica: () => Replica
   readonly access: Pick<Access, 'permits'>
+  /** The history has dropped the paths of other members. The core has to report only these. */
+  readonly narrowed?: (paths: readonly string[]) => void
 }
+
+const SHARE_WITH_OTHERS_MAX = 1 / 2
 
 type MayRead = (znode: ReplacedState | undefined) => boolean
 
@@ -37,6 +56,8 @@ export class ZnodeHistoryService {
   /** Incremented whenever states move to the disk or are dropped. */
   #generation = 0
   readonly #forFrames = new RecentStates()
+  /** Set while the paths of other members may take the room of a disk's own history. */
+  #room: { readonly limits: NonNullable<ZnodeHistory['limits']>; usedShare: number } | undefined
 
   constructor(dependencies: ZnodeHistoryServiceDependencies) {
     this.#dependencies = dependencies
@@ -50,7 +71,14 @@ export class ZnodeHistoryService {
       if (isSystem(state.path)) continue
       this.#latest.add(state)
       this.#forFrames.add(state)
+      if (this.#room) this.#room.usedShare += shareOf([{ changes: 1, bytes: bytesOfState(state) }], this.#room.limits)
     }
+    if (this.#room === undefined || this.#room.usedShare <= SHARE_WITH_OTHERS_MAX) return
+    // The count has gone up only, while the storage may have dropped old states.
+    this.#room.usedShare = this.#usedShare()!
+    if (this.#room.usedShare <= SHARE_WITH_OTHERS_MAX) return
+    const paths = this.keepForOthers(NO_HISTORY, ZERO)!
+    this.#dependencies.narrowed?.(paths)
   }
 
   /** The states that the next checkpoint writes. */
@@ -71,6 +99,7 @@ export class ZnodeHistoryService {
     this.#latest = new PieceWriter(this.#dependencies.store().limits)
     this.#writing = this.#writing.map(() => [])
     this.#forFrames.end()
+    if (this.#room) this.#room.usedShare = this.#usedShare()!
     this.#generation += 1
   }
 
@@ -89,11 +118,20 @@ export class ZnodeHistoryService {
    */
   keepForOthers(kept: FleetHistory, acked: Zxid): readonly string[] | undefined {
     const { store, replica } = this.#dependencies
-    const { keepForOthers } = store()
+    const { keepForOthers, limits } = store()
     if (keepForOthers === undefined) return undefined
-    keepForOthers(kept, later(replica().zxid, acked))
+    const usedShare = this.#usedShare()
+    const hasRoom = (usedShare ?? 0) <= SHARE_WITH_OTHERS_MAX
+    this.#room = usedShare !== undefined && hasRoom ? { limits: limits!, usedShare } : undefined
+    keepForOthers(hasRoom ? kept : NO_HISTORY, later(replica().zxid, acked))
     if (!this.hasPaths) this.restart()
     return store().coverage!.map(({ path }) => path)
+  }
+
+  /** With the states in memory. Undefined unless a disk has a history of its own. */
+  #usedShare(): number | undefined {
+    const { usedShare, limits } = this.#dependencies.store()
+    return usedShare && usedShare() + shareOf([...this.#writing.flat(), ...this.#latest.pieces], limits!)
   }
 
   /** Where the history begins. */

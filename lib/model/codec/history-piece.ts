@@ -50,14 +50,14 @@ export class PieceWriter {
 
   /** States must be added in zxid order. */
   add(replaced: ReplacedZnode): void {
-    const { path, before, zxid, time } = replaced
+    const { zxid, time } = replaced
     const isFull = this.#open.count >= this.#changesMax || this.#bytes >= this.#bytesMax
     if (isFull && !sameZxid(zxid, this.#last)) this.#finish()
     this.#open.add(replaced)
     this.#encodedOpen = undefined
     this.#last = zxid
     this.#time = time
-    this.#bytes += path.length + (before?.data?.length ?? 0) + BYTES_EACH
+    this.#bytes += bytesOfState(replaced)
   }
 
   /** Everything since the last `take`. */
@@ -115,6 +115,11 @@ export class PieceWriter {
       states: writer.finish(),
     }
   }
+}
+
+/** As the limits of a history count them. */
+export function bytesOfState({ path, before }: ReplacedZnode): number {
+  return path.length + (before?.data?.length ?? 0) + BYTES_EACH
 }
 
 /** @param states in zxid order */

@@ -54,7 +54,7 @@ export interface LevelStorageOptions extends LogRetention {
   readonly opener?: string | undefined
   /** Keeps the znode history. @default none; that of an earlier run is deleted */
   readonly historyKept?: HistoryKept | undefined
-  /** @internal Without `historyKept`, it has a history with `keepForOthers`. */
+  /** @internal Its history has `keepForOthers`, also without `historyKept`. */
   readonly keepsHistoryForOthers?: boolean | undefined
   /** LevelDB begins a new write-ahead file after so many bytes. Default 4 MiB. */
   readonly writeBufferBytes?: number
@@ -188,7 +188,8 @@ export class ComponentOpener {
     const { historyKept, keepsHistoryForOthers } = this.#options
     if (historyKept !== undefined || keepsHistoryForOthers) {
       const limits = historyKept && historyLimits(historyKept)
-      return LevelZnodeHistory.open(location, incarnation, checkpoint, limits, message => warnings.push(message))
+      const warn = (message: string) => warnings.push(message)
+      return LevelZnodeHistory.open(location, incarnation, checkpoint, limits, warn, keepsHistoryForOthers)
     }
     await deleteZnodeHistory(location)
     return undefined

@@ -152,7 +152,7 @@ export class VirtualPeer {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
       const inMemory = options.dataDir === ':memory:'
       const { historyKept, store } = resolved
-      const history = { historyKept, keepsHistoryForOthers: store && (inMemory || historyKept === undefined) }
+      const history = { historyKept, keepsHistoryForOthers: store !== undefined }
       const location = async () => this.disk.location(process, inMemory, history)
       const waiting = (cause: HealthCause): void => {
         this.waitsFor = cause

@@ -2,6 +2,8 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import type { Replica } from '../../../lib/core/replica.ts'
+import { ZnodeHistoryService } from '../../../lib/host/feeds/znode-history.ts'
 import type { HistoryKept, PeerId, Storage } from '../../../lib/index.ts'
 import { PieceWriter } from '../../../lib/model/codec/history-piece.ts'
 import { WHOLE_TREE } from '../../../lib/model/tree/history-coverage.ts'
@@ -271,8 +273,8 @@ describe('the directory of a history', () => {
 })
 
 describe('the history that a disk keeps for other members', () => {
-  const open = async (dataDir: string) => {
-    const storage = new LevelStorage({ ...peer, dataDir, keepsHistoryForOthers: true })
+  const open = async (dataDir: string, historyKept?: HistoryKept) => {
+    const storage = new LevelStorage({ ...peer, dataDir, historyKept, keepsHistoryForOthers: true })
     await storage.open()
     return storage
   }
@@ -313,6 +315,46 @@ describe('the history that a disk keeps for other members', () => {
       expect(places(await read(second, '/a', ZERO))).to.deep.equal(['/a 0x200000003'])
       await second.close()
     }
+  })
+
+  it('A39: joins a history of its own, and outlasts a restart', async () => {
+    const [dataDir, own] = [testFolder(), { paths: ['/own'] }]
+    const first = await open(dataDir, own)
+    await first.append(proposals(ZERO, 1, 10))
+    first.znodeHistory!.keepForOthers!({ paths: ['/a'], ageMs: 1 }, zxid(1, 1))
+    const pieces = piecesOf([replaced('/own', 2), replaced('/a', 3)])
+    await first.checkpoint({ ...changes(zxid(1, 3), []), replaced: pieces })
+    await first.close()
+
+    const second = await open(dataDir, own)
+    const ofOwn = { path: '/own', since: ZERO }
+    expect(second.znodeHistory!.coverage).to.deep.equal([ofOwn, { path: '/a', since: zxid(1, 1) }])
+    second.znodeHistory!.keepForOthers!(NO_HISTORY, zxid(1, 3))
+    expect(second.znodeHistory!.coverage).to.deep.equal([ofOwn])
+    expect(places(await read(second, '/own', ZERO))).to.deep.equal(['/own 0x100000002'])
+    await second.close()
+  })
+
+  it('A39: ends when a history of its own is half full', async () => {
+    const storage = await open(testFolder(), { paths: ['/own'], changes: 16 })
+    const narrowings: (readonly string[])[] = []
+    const service = new ZnodeHistoryService({
+      store: () => storage.znodeHistory!,
+      replica: () => ({ zxid: ZERO }) as Replica,
+      access: { permits: () => true },
+      narrowed: paths => narrowings.push(paths),
+    })
+    const keep = () => service.keepForOthers({ paths: ['/busy'], ageMs: 1e9 }, ZERO)
+    await storage.append(proposals(ZERO, 1, 10))
+    service.add([1, 2, 3, 4].map(n => replaced('/own', n)))
+    await storage.checkpoint({ ...changes(zxid(1, 4), []), replaced: service.take() })
+    service.written()
+    expect(keep()).to.deep.equal(['/own', '/busy'])
+    service.add([5, 6, 7, 8].map(n => replaced('/busy', n)))
+    expect(narrowings).to.deep.equal([])
+    service.add([replaced('/busy', 9)])
+    expect([narrowings, keep()]).to.deep.equal([[['/own']], ['/own']])
+    await storage.close()
   })
 
   it('A39: outlasts a restart, and leaves no file behind when no member wants it', async () => {

@@ -111,7 +111,9 @@ export const optionRules = {
       when: 'a leader with a disk and without the option',
       instances: 0,
       setting: { hasDisks: true },
-      mutant: [{ file: 'lib/testing/virtual/virtual-peer.ts', from: '|| historyKept === undefined', to: '' }],
+      mutant: [
+        { file: 'lib/testing/virtual/virtual-peer.ts', from: 'ForOthers: store !== undefined', to: 'ForOthers: false' },
+      ],
       async play(fleet, run) {
         const keeper = await withBase(fleet, run, KEEPS)
         const other = await add(fleet, run, {})
@@ -131,6 +133,19 @@ export const optionRules = {
         await add(fleet, run, { historyKept: { paths: ['/flags'] } })
         await fleet.pass(2 * BACKUP_MS)
         await change(await add(fleet, run, KEEPS), 'a', 'b')
+        killAll(fleet)
+        await requireHistory(fleet, run, 'ab')
+      },
+    },
+    {
+      when: 'a leader with a disk and other paths',
+      instances: 0,
+      setting: { hasDisks: true },
+      mutant: [{ file: 'lib/storage/znode-history.ts', from: '...own.paths, ...paths', to: '...own.paths' }],
+      async play(fleet, run) {
+        await add(fleet, run, { historyKept: { paths: ['/flags'] } })
+        await change(await add(fleet, run, KEEPS), 'a', 'b')
+        await fleet.pass(2 * BACKUP_MS)
         killAll(fleet)
         await requireHistory(fleet, run, 'ab')
       },

@@ -3,8 +3,8 @@
  * - It is written before the checkpoint that it belongs to. The next start drops what the checkpoint does not cover,
  *   and replaying the log restores it.
  * - It belongs to one generation of the tree. A snapshot replaces it. It is reset after a gap, a repair or damage.
- * - Without limits of its own, it keeps the paths of its last run until `keepForOthers` names others. Most such peers
- *   never get a path, so the folder and the database come with the first one.
+ * - With a store, it also keeps the paths of its last run until `keepForOthers` names others. Most peers without limits
+ *   of their own never get a path, so the folder and the database come with the first one.
  * - A peer can run without it, so its tables are not verified at a start.
  */
 
@@ -34,6 +34,7 @@ import {
   NO_HISTORY,
   outdated,
   type ReplacedQuery,
+  shareOf,
   type ZnodeHistory,
 } from '../../znode-history.ts'
 import type { SizedRange } from '../leveldb/compactor.ts'
@@ -73,6 +74,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
   readonly isForOthers: boolean
   limits: HistoryLimits
   coverage: readonly KeptSubtree[] = []
+  readonly #own: HistoryLimits | undefined
   readonly #incarnation: string
   #generation: number
   #since: Zxid
@@ -82,6 +84,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   private constructor(folder: string, limits: HistoryLimits | undefined, incarnation: string, at: TreePosition) {
     this.#folder = folder
+    this.#own = limits
     this.isForOthers = limits === undefined
     this.limits = limitsWithOthers(limits, NO_HISTORY)
     this.#incarnation = incarnation
@@ -96,12 +99,13 @@ export class LevelZnodeHistory implements ZnodeHistory {
     checkpoint: TreePosition,
     limits: HistoryLimits | undefined,
     warn: (message: string) => void,
+    keepsForOthers = false,
   ): Promise<LevelZnodeHistory> {
     const folder = path.join(location, NAME)
     const found = new LevelZnodeHistory(folder, limits, incarnation, checkpoint)
     try {
       if (limits === undefined && !(await stat(folder).catch(unlessMissing))) return found
-      if (!(await found.#continues(checkpoint))) await found.restart(checkpoint)
+      if (!(await found.#continues(checkpoint, keepsForOthers))) await found.restart(checkpoint)
       if (limits !== undefined || found.coverage.length > 0) return found
     } catch (error) {
       warn(`the history of znodes in ${folder} cannot be read (${reasonIn(error)}). It is replaced by an empty one`)
@@ -121,6 +125,10 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return this.#database
   }
 
+  usedShare(): number {
+    return shareOf(this.#pieces, this.limits)
+  }
+
   sizedRanges(): readonly SizedRange[] {
     const liveBytes = this.#pieces.reduce((sum, { filter }) => sum + filter.length + INDEX_ENTRY_BYTES, 0)
     return [{ ...allPieces, liveBytes }]
@@ -128,8 +136,8 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   /** As in `ZnodeHistory`. Only the next `add` changes the disk. */
   keep(kept: FleetHistory, applied: Zxid): void {
-    this.limits = limitsWithOthers(undefined, kept)
-    this.coverage = coverageAfter(this.coverage, kept.paths, later(applied, this.#installed))
+    this.limits = limitsWithOthers(this.#own, kept)
+    this.coverage = coverageAfter(this.coverage, this.limits.paths, later(applied, this.#installed))
   }
 
   /** Called before the checkpoint is written. */
@@ -209,7 +217,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
   }
 
   /** Drops what the checkpoint does not cover. False if the stored history does not lead up to this checkpoint. */
-  async #continues({ generation, zxid }: TreePosition): Promise<boolean> {
+  async #continues({ generation, zxid }: TreePosition, keepsForOthers: boolean): Promise<boolean> {
     const database = await this.#opened()
     const label = historyLabel(this.#incarnation, generation)
     if ((await database.get(label.key))?.equals(label.value) !== true) return false
@@ -217,7 +225,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     if (isAfter(zxid, range.until) || isAfter(range.since, zxid)) return false
     this.#since = range.since
     const former = await readCoverage(database)
-    if (this.isForOthers) this.limits = { ...this.limits, paths: former.map(({ path }) => path) }
+    if (keepsForOthers) this.limits = limitsWithOthers(this.limits, { paths: former.map(({ path }) => path), ageMs: 0 })
     this.coverage = coverageAfter(former, this.limits.paths, zxid)
     for await (const { pieces, deletions } of formerPieces(database)) {
       const stored = await writePieces(this.#folder, pieces)
