@@ -119,6 +119,18 @@ describe('a call that promises not to wait', () => {
         expect(await refusedAfter(earlier, next)).to.eql([])
       })
 
+  it('K27: put gets the free place of a queue right after a put of its client has timed out', async () => {
+    const zk = await ensemble.client(follower, { codec: json })
+    const at = (path: string) => new Queue(zk, path, { sizeMax: 1 })
+    const earlier = (path: string, timeout: number) => at(path).put('a', { timeout })
+    // The earlier put may have taken effect, so either item will do.
+    const next = async (path: string) => {
+      await resultOf(at(path).put('b', NOW))
+      return (await at(path).size()) || undefined
+    }
+    expect(await refusedAfter(earlier, next)).to.eql([])
+  })
+
   it('K27: take gets a free item right after a take of its client has timed out', async () => {
     const zk = await ensemble.client(follower, { codec: json })
     const earlier = async (path: string, timeout: number) => {

@@ -12,4 +12,15 @@ describe('a golden index with an uncommitted layer', () => {
     expect(withCopies(index, 0)).to.deep.equal(index)
     expect(withCopies({ ...index, latest: { ...index.latest!, inline: undefined } }, 0).daily).to.have.length(1)
   })
+
+  it('gives a copy once a later layer shows that its txns were committed', () => {
+    const index = decodeIndex(Buffer.from(INDEX, 'base64'))
+    const { latest } = index
+    const followed = {
+      ...latest!,
+      isUncommitted: true,
+      inline: { ...latest!.inline!, isUncommitted: undefined },
+    } as const
+    expect(withCopies({ ...index, latest: followed }, 0).daily).to.have.length(1)
+  })
 })
