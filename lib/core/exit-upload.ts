@@ -54,7 +54,7 @@ export class ExitUpload {
     return outbox.take().flatMap(effect => (effect.kind === 'replaced' ? effect.states : []))
   }
 
-  /** Whether it changes only ephemeral znodes, and creates containers. A znode that is not applied yet counts as data. */
+  /** Whether it changes only ephemeral znodes, and creates containers. A znode that is not applied counts as data. */
   #isOfLeases(txn: Txn): boolean {
     if (txn.kind === 'multi') return txn.steps.every(step => step.kind === 'check' || this.#isOfLeases(step))
     if (txn.kind === 'create') return txn.owner === CONTAINER_SENTINEL || sessionOf(txn.owner) !== undefined

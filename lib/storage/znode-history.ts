@@ -93,7 +93,7 @@ export interface ZnodeHistory {
    * recorded from the zxid on. Without any path, all states are deleted.
    */
   readonly keepForOthers?: ((kept: FleetHistory, applied: Zxid) => void) | undefined
-  /** @internal The `shareOf` its pieces. Only a disk with its member's own history has it, which others must not fill. */
+  /** @internal The `shareOf` its pieces. Only a disk with a history of its own has it. */
   readonly usedShare?: (() => number) | undefined
 }
 

@@ -13,6 +13,7 @@ import {
   ReadWriteLock,
   Semaphore,
 } from '../../../lib/recipes/index.ts'
+import { FastPath } from '../../../lib/recipes/lease/fast-path.ts'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.ts'
 import { replaceMethod } from '../../simulation/mutants/mutant.ts'
 import { resultOf } from '../../support/peers/observations.ts'
@@ -121,14 +122,17 @@ describe('a call that promises not to wait', () => {
 
   it('K27: put gets the free place of a queue right after a put of its client has timed out', async () => {
     const zk = await ensemble.client(follower, { codec: json })
-    const at = (path: string) => new Queue(zk, path, { sizeMax: 1 })
-    const earlier = (path: string, timeout: number) => at(path).put('a', { timeout })
-    // The earlier put may have taken effect, so either item will do.
-    const next = async (path: string) => {
-      await resultOf(at(path).put('b', NOW))
-      return (await at(path).size()) || undefined
+    const queue = new Queue(zk, '/queue', { sizeMax: 1 })
+    // Each put takes a reservation, as under contention. For a while, neither its write nor its removal arrives.
+    const restorePath = replaceMethod(FastPath.prototype, 'run', () => (_signal, _fast, queued) => queued())
+    const losses = Array.from({ length: 20 }, loseFirstDeletes)
+    const endLosses = () => losses.toReversed().map(undo => undo())
+    const both = async () => {
+      const earlier = await resultOf(queue.put('a', { timeout: 200 }))
+      ensemble.clock.schedule(30, endLosses)
+      return [earlier, await resultOf(queue.put('b', NOW).then(() => 'put'))]
     }
-    expect(await refusedAfter(earlier, next)).to.eql([])
+    expect(await ensemble.run(both()).finally(restorePath)).to.eql(['OPERATION_TIMEOUT', 'put'])
   })
 
   it('K27: take gets a free item right after a take of its client has timed out', async () => {
