@@ -59,7 +59,7 @@ describe('the span of a call', () => {
     expect(seen.calls.map(({ operation }) => operation)).to.deep.equal(Object.keys(calls))
     expect(seen.open).to.equal(0)
     const others = Object.getOwnPropertyNames(Client.prototype).filter(name => !(name in calls || name.endsWith('$')))
-    expect(others).to.have.members(['at', 'withCodec', 'chroot', 'session', 'position', 'close'])
+    expect(others).to.have.members(['at', 'withCodec', 'chroot', 'session', 'signal', 'position', 'close'])
   })
 
   it('has the zxid of a write, and that of the state which a read saw', async () => {
