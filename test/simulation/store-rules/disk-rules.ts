@@ -50,11 +50,18 @@ async function roll(fleet: StoredFleet, run: RuleRun, startsFirst: boolean, next
     await fleet.pass(1000)
     await fleet.until(RULE, () => healthOf(old).whyNotSafeToStop, 5000)
     await old.stop()
-    await fleet.takeWrites(RULE, fleet.wanted, 3000)
+    await allWrite(fleet)
     await (startsFirst ? allVote(fleet, fleet.wanted) : start())
   }
-  await fleet.takeWrites(RULE, fleet.wanted, 3000)
+  await allWrite(fleet)
   fleet.hasHadEnsembles(RULE, 1)
+}
+
+/** The applications pause for random times, so each gets a write of its own. */
+function allWrite(fleet: StoredFleet): Promise<void> {
+  const writes = fleet.takeWrites(RULE, fleet.wanted, 3000)
+  for (const { machine } of fleet.wanted) void fleet.application.write(machine)
+  return writes
 }
 
 function allVote(fleet: StoredFleet, instances: readonly Instance[]): Promise<void> {
