@@ -124,7 +124,8 @@ describe('a call that promises not to wait', () => {
     const zk = await ensemble.client(follower, { codec: json })
     const queue = new Queue(zk, '/queue', { sizeMax: 1 })
     // Each put takes a reservation, as under contention. For a while, neither its write nor its removal arrives.
-    const restorePath = replaceMethod(FastPath.prototype, 'run', () => (_signal, _fast, queued) => queued())
+    const onlyQueued = <R>(_signal: AbortSignal, _fast: unknown, queued: () => Promise<R>) => queued()
+    const restorePath = replaceMethod(FastPath.prototype, 'run', () => onlyQueued as never)
     const losses = Array.from({ length: 20 }, loseFirstDeletes)
     const endLosses = () => losses.toReversed().map(undo => undo())
     const both = async () => {
