@@ -133,7 +133,15 @@ export function unreadKeys(
     path => isArktype && valueAt(nonsense.output, path) === NONSENSE && isBesideDeclared(path),
   )
   // A fallback or a coercion may give the same value by chance, but not without the key too.
-  const hasNoEffect = (other: unknown) => (path: Path) => isSameValue(effectOf(path, output), effectOf(path, other))
+  const hasNoEffect = (other: unknown) => {
+    // Thousands of keys may share one part of the output.
+    const known = new Map<object, boolean>()
+    return (path: Path): boolean => {
+      const effect = effectOf(path, output)
+      const isSame = () => isSameValue(effect, effectOf(path, other))
+      return typeof effect === 'object' && effect !== null ? known.getOrInsertComputed(effect, isSame) : isSame()
+    }
+  }
   const removed = accepting(schema, input, nonsense.paths.filter(hasNoEffect(nonsense.output)), undefined)
   return [...copied, ...removed.paths.filter(hasNoEffect(removed.output))]
 }

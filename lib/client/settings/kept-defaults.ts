@@ -49,7 +49,7 @@ export function keepDefaults(given: MergedSources, variables: readonly Placed[],
     const { name } = variables.find(({ path }) => startsWith(path, section))!
     const message =
       `would lose the schema's default, because ${name} gives a part of its section. ` +
-      "Put that section's input into the option defaults"
+      "Put that section's input into the option defaults, or give it whole in one variable"
     return Array.from(new Map(lost.map(path => [idOf(path), path])).values(), path => ({ path, message }))
   })
   input.putInto(given)

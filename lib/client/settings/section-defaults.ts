@@ -106,11 +106,14 @@ export function droppedKeys(
     .some(
       path => !isGiven(after.input, path) && [before, after].every(({ output }) => partAt(output, path) === undefined),
     )
-  return unexplained
-    .filter(
-      leaf => isRead(leaf) || (partAt(after.output, leaf[0]) === undefined ? !has(withDefault, leaf) : hasHiddenInput),
-    )
-    .map(([path]) => path)
+  const isDropped = (leaf: readonly [Path, unknown]): boolean => {
+    const [path, value] = leaf
+    if (isRead(leaf)) return true
+    if (partAt(after.output, path) === undefined) return !has(withDefault, leaf)
+    // A schema makes null or false of an optional section that is absent.
+    return hasHiddenInput && (former !== undefined || Boolean(value))
+  }
+  return unexplained.filter(isDropped).map(([path]) => path)
 }
 
 function isSameResult(a: ReturnType<typeof tryInput>, b: ReturnType<typeof tryInput>, path: Path): boolean {

@@ -51,10 +51,9 @@ describe('W24: a change while a member is away', () => {
 
   it('neither awaits nor names a member that has stopped', async () => {
     await ensemble.peers.get(away)!.close()
-    for (const call of [() => config.change({ retries: 3 }), () => config.reset('retries')]) {
-      expect(await msOf(call)).to.be.below(50)
-      await ensemble.advance(600_000)
-    }
+    expect(await msOf(() => config.change({ retries: 3 }))).to.be.below(50)
+    await ensemble.advance(3_600_000)
+    expect(await msOf(() => config.reset('retries'))).to.be.below(50)
     expect(leftOut()).to.deep.equal([])
   })
 

@@ -238,6 +238,15 @@ const cases: Record<string, Case> = {
     given: { proxy: { port: 1 } },
     value: { proxy: 'host:1' },
   },
+  'an optional section that the output lacks': {
+    schemas: {
+      zod: z
+        .object({ proxy: zodTls.optional() })
+        .transform(({ proxy }) => ({ url: proxy ? withUrl(proxy).url : null })),
+    },
+    given: { proxy: { port: 1 } },
+    value: { url: 'host:1' },
+  },
   'a new entry of a record': {
     schemas: {
       zod: z
