@@ -100,6 +100,7 @@ export class AttachedConsumers {
   readonly #detached = new Map<SessionId, Instance>()
   /** New sessions whose client has failed to authenticate. They follow nothing, and live until their timeout. */
   readonly #refused = new Set<SessionId>()
+  #hasServed = false
 
   constructor(dependencies: AttachedConsumersDependencies) {
     this.#dependencies = dependencies
@@ -115,6 +116,10 @@ export class AttachedConsumers {
     const causes = [...refusals].map(refusal => warningCause('setting-refused', refusal))
     const ended = this.#dependencies.ended()
     return ended.length === 0 ? causes : [...causes, warningCause('settings-ended', endOf(ended))]
+  }
+
+  serving(serving: boolean): void {
+    this.#hasServed ||= serving
   }
 
   detached(client: ReportingClient): void {
@@ -146,7 +151,9 @@ export class AttachedConsumers {
       return round.stateOf(state, identities, asked => reports!.questions.ask(report.id, asked, clock.now()))
     }
     const clients = [...this.#dependencies.clients()].filter(({ session }) => session !== undefined)
-    const silence = core.status.serving ? this.#whyIncomplete(clients, query.path) : 'it has no leader'
+    // A member that is starting has no session yet, and loads the present values before it gets one.
+    const withoutLeader = this.#hasServed ? 'it has no leader' : undefined
+    const silence = core.status.serving ? this.#whyIncomplete(clients, query.path) : withoutLeader
     const all: Instance[] = [
       { id: `member ${id}`, name: this.#ownName, service, consumers: [], silence },
       ...clients.map(client => ({

@@ -29,7 +29,8 @@ interface MemberRoundsDependencies {
 
 export class MemberRounds {
   readonly #dependencies: MemberRoundsDependencies
-  readonly #rounds = new Map<number, (member: number, list: ConsumerList) => void>()
+  /** Each round takes the answer of a member, or undefined if none will come. */
+  readonly #rounds = new Map<number, (member: number, list: ConsumerList | undefined) => void>()
   /** When each member has last missed a round. Any answer of it, however late, removes its entry. */
   readonly #missedAt = new Map<number, number>()
   #lastRound = 0
@@ -65,8 +66,8 @@ export class MemberRounds {
       },
       resolve => {
         this.#rounds.set(round, (member, list) => {
-          answers.set(member, list)
-          awaited = awaited.filter(isAwaited)
+          if (list !== undefined) answers.set(member, list)
+          awaited = awaited.filter(each => each !== member && isAwaited(each))
           if (awaited.length === 0) resolve(answers)
         })
         return () => void this.#rounds.delete(round)
@@ -86,8 +87,10 @@ export class MemberRounds {
     else if (stops === true) this.#dependencies.stopped.announced(sender)
   }
 
-  linked(member: number): void {
+  /** A link has begun or ended. An answer over the former one is lost, and the client's next query asks again. */
+  linkChanged(member: number): void {
     this.#missedAt.delete(member)
+    for (const round of this.#rounds.values()) round(member, undefined)
   }
 
   #own(query: ConsumerQuery, question: Question | undefined): ConsumerList {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { builtFile } from '../../support/built.ts'
+import { freePorts } from '../../support/free-ports.ts'
 import { RunningProgram } from '../../support/running-program.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 import { eventually } from '../../support/until.ts'
@@ -31,12 +32,18 @@ describe('W24: services that change their settings', function () {
         VIVARIUM_SECRET: randomBytes(32).toString('base64'),
         VIVARIUM_ADDRESS: '127.0.0.1',
       }
+      const ports = await freePorts(6)
       const lines: string[] = []
       const running = new Map<number, RunningProgram>()
       const confirmed = () => lines.filter(line => line === 'confirmed').length
       const start = async (index: number): Promise<void> => {
         const disk = server === undefined && { VIVARIUM_DATA_DIR: join(folder, `${index}`) }
-        const env = { ...shared, ...disk, VIVARIUM_SERVICE: SERVICES[index % SERVICES.length] }
+        const env = {
+          ...shared,
+          ...disk,
+          VIVARIUM_SERVICE: SERVICES[index % SERVICES.length],
+          VIVARIUM_PEER_PORT: `${ports[index]}`,
+        }
         const args = [join(import.meta.dirname, 'service.mjs'), pathToFileURL(builtFile('lib', 'index.js')).href]
         const program = new RunningProgram(process.execPath, args, {
           cwd: folder,

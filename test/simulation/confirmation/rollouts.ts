@@ -3,7 +3,6 @@ import type { Client } from '../../../lib/client/client.ts'
 import { loadChange, type Settings } from '../../../lib/client/settings/live-settings.ts'
 import { loadSettings, settings } from '../../../lib/client/settings/settings.ts'
 import { ZooKeeperError } from '../../../lib/model/errors.ts'
-import type { Instance } from '../fleet/store/instance.ts'
 import { OutsideClient } from '../fleet/store/outside-client.ts'
 import type { Setting } from '../fleet/store/setting.ts'
 import { storeRun } from '../fleet/store/store-run.ts'
@@ -99,14 +98,8 @@ interface Scene {
   readonly seed: number
 }
 
-async function restart(fleet: StoredFleet, instance: Instance): Promise<void> {
-  await instance.stop()
-  if (fleet.setting.hasDisks) instance.start()
-  else fleet.add(1)
-  await fleet.settle(CALL_FAILS)
-}
-
-const namesLeftOut = ({ warnings }: StoredFleet) => warnings.find(line => line.includes('is left out'))
+const namesLeftOut = ({ warnings }: StoredFleet, since = 0) =>
+  warnings.slice(since).find(line => line.includes('is left out'))
 
 export const stories = {
   async 'a rollout'({ fleet, services, seed }) {
@@ -115,10 +108,16 @@ export const stories = {
     services.run('outside', outside, () => true).catch(fleet.verdict.fail)
     for (const instance of fleet.wanted) {
       await services.confirm(4)
-      await restart(fleet, instance)
+      // A member that is starting may be named, because the others cannot know why it is silent.
+      const since = fleet.warnings.length
+      await instance.stop()
+      await services.confirm(2)
+      fleet.check(CALL_FAILS, namesLeftOut(fleet, since))
+      if (fleet.setting.hasDisks) instance.start()
+      else fleet.add(1)
+      await fleet.settle(CALL_FAILS)
     }
     await services.confirm(4)
-    fleet.check(CALL_FAILS, namesLeftOut(fleet))
   },
 
   async 'scaling from 1 to 6 and back'({ fleet, services }) {
@@ -132,13 +131,14 @@ export const stories = {
 
   async 'a member that stays stopped'({ fleet, services }) {
     await fleet.begin(3)
+    const since = fleet.warnings.length
     await fleet.leader.stop()
     await services.confirm(8)
     // A run ends after an hour.
     fleet.application.isIdle = true
     await services.rest(3_500_000)
     await services.confirm(8)
-    fleet.check(CALL_FAILS, namesLeftOut(fleet))
+    fleet.check(CALL_FAILS, namesLeftOut(fleet, since))
   },
 
   async 'a member that is cut off'({ fleet, services }) {

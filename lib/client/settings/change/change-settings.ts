@@ -44,8 +44,6 @@ interface Request {
 
 /** With `skipUnanswered`, the time to check, and the time to confirm. */
 const SKIP_MS = 1000
-/** For so long after a change has begun, the `close()` of its client waits for it. */
-const CLOSE_DELAY_MS = 1000
 const resetNames = new Set([...callNames, 'revision', 'skipUnanswered'])
 const changeNames = new Set([...resetNames, 'replace'])
 const turns = new WeakMap<object, Promise<unknown>>()
@@ -136,7 +134,6 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Res
     former.then(() => turn.promise),
   )
   try {
-    void awaitAtMost(clock, { ms: CLOSE_DELAY_MS }, turn.promise).then(queuedCalls.delayClose())
     await awaitAtMost(clock, { signal }, former, () => signal.throwIfAborted())
     await change.write(async draft => {
       // The list needs the command's rights, so it also refuses a call that changes nothing.

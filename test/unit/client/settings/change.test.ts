@@ -284,13 +284,8 @@ describe('W23: a change of settings from code', () => {
 
   it('ends before the close of its client', async () => {
     const there = await settings(await other(), PATH, { defaults })
-    let closed: Promise<void> | undefined
-    beforeWrite(write => {
-      closed = zk.close()
-      return write()
-    })
-    await config.change({ retries: 4 })
-    await closed
+    beforeWrite(write => new Promise<void>(resolve => ensemble.clock.schedule(3000, resolve)).then(write))
+    await Promise.all([config.change({ retries: 4 }), zk.close()])
     expect(there.value.retries).to.equal(4)
   })
 
