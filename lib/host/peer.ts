@@ -80,6 +80,8 @@ export class OpenedPeer extends PeerClass {
   readonly #metrics: MetricsReader
   /** The open clients of `client()`. */
   readonly #clients = new Set<object>()
+  /** The calls of `close` and `leave` that wait for recipes, in their order. */
+  readonly #waitingStops: (() => void)[] = []
 
   /** @internal Use `Peer.open`. */
   constructor(peer: RunningPeer, options: Options) {
@@ -377,7 +379,7 @@ export class OpenedPeer extends PeerClass {
    * and a leave during a change of the members 10 s. Rejects if a resource could not be closed cleanly.
    *
    * Before `closeTimeoutMs` begins, it aborts the `signal` of each client, and waits up to 5 s for the recipes that
-   * have it.
+   * have it. It does not wait for those of `start()`, so close that client and not its peer.
    *
    * The vote moves within 60 % of `closeTimeoutMs`, or stays. A voter also waits while the others need it for a quorum,
    * as when a new disk catches up. After 80 % it closes with a warning, and they continue when it is back.
@@ -403,14 +405,23 @@ export class OpenedPeer extends PeerClass {
     internalsOf(zk).onClosed(() => this.#clients.delete(zk))
   }
 
-  /** A stop closes the clients. So it first waits for their recipes, and afterwards for their parts. */
+  /**
+   * A stop closes the clients. So it first waits for their recipes, and afterwards for their parts.
+   * The end of a recipe often leads to `close()`, which must not begin before a `leave()` that has waited for it.
+   */
   #withClients(stop: () => Promise<void>): Promise<void> {
-    const close = (): Promise<void> => {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#waitingStops.push(() => {
       const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts!])
-      return withPartsClosed(stop(), parts)
+      resolve(withPartsClosed(Promise.try(stop), parts))
+    })
+    const beginAll = (): void => {
+      for (const begin of this.#waitingStops.splice(0)) begin()
     }
     const waits = [...this.#clients].flatMap(zk => internalsOf(zk).stop.finishWork() ?? [])
-    return waits.length === 0 ? close() : Promise.all(waits).then(close)
+    if (waits.length === 0) beginAll()
+    else void Promise.all(waits).then(beginAll)
+    return promise
   }
 
   #channel(...given: Parameters<RunningPeer['channel']>): Channel {
