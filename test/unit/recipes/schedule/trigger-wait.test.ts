@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { BehaviorSubject, type Observable } from 'rxjs'
 import { Client } from '../../../../lib/client/client.ts'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
 import { ZooKeeperError } from '../../../../lib/index.ts'
 import { aborted } from '../../../../lib/platform/waits.ts'
 import { Schedule, type ScheduledJob, type ScheduleOptions } from '../../../../lib/recipes/index.ts'
@@ -121,6 +122,16 @@ describe('K33: a trigger that waits', () => {
       await ensemble.advance(1000)
       expect(dues).to.deep.equal([due.getTime()])
     })
+
+  it('A20: shares a request only once the store has what its caller has seen', async () => {
+    const { schedule } = await begin(() => sleep(1000), YEARLY)
+    await schedule.trigger()
+    await ensemble.advance(100)
+    await schedule.trigger()
+    const lost = new ZooKeeperError('STORAGE_FAILED', 'the store lacks a write that the caller has seen')
+    undos.push(replaceMethod(internalsOf(zk).durability, 'stored', () => () => Promise.reject(lost)))
+    await refused(remote.trigger({ wait: true }), 'STORAGE_FAILED')
+  })
 
   it('lasts while no process runs the job, for a run that has begun and for one that waits', async () => {
     const first = await begin(untilStopped, YEARLY)
