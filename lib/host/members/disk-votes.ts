@@ -4,15 +4,27 @@
  * - While all voters have disks, no answer waits for the store, so it may lack acknowledged writes.
  * - A vote moves to memory only after the store has the tree. The last disk keeps its vote until the store has every
  *   write that was acknowledged without it.
+ * - A member that stops cannot wait for a slow upload, so the votes then move among the disks.
  * - Votes return to disks if all voters then have one.
  */
 import { changedMembers } from '../../model/members/changed-members.ts'
 import { type Member, votersOf } from '../../model/members/ensemble-config.ts'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.ts'
 import { earlier, sameZxid, type Zxid } from '../../model/zxid.ts'
+import type { Clock } from '../../platform/clock.ts'
 import type { StoreStatus } from '../contracts/store-status.ts'
 import { type EnsembleHealth, hasDisk, named, without } from './voter-safety.ts'
 import { keepsNodes, keepsZones, stayCost, withMore } from './voter-selection.ts'
+
+/** A member that stops waits for longer, unless its program has lowered `closeTimeoutMs`. */
+const SLOW_UPLOAD_MS = 2000
+
+interface Upload {
+  readonly version: Zxid
+  readonly beganAt: number
+  readonly ending: AbortController
+  isStored: boolean
+}
 
 /** @param why as `StoreStatus.lacksTree` has it */
 export function noVoteInMemory(why: string): string {
@@ -35,6 +47,8 @@ export function preferDisks(ensemble: EnsembleHealth) {
     if (able.length === 0) return undefined
     voters = withMore(ensemble, without(voters, [former]), able, 1)
   }
+  // Temporary disks must not acknowledge writes by themselves while the permanent members may return.
+  if (ensemble.sparePermanent >= 0 && !ensemble.hasPermanentQuorum(voters)) return undefined
   return { voters, why: `writes wait for the store only because of ${named('voter', inMemory)}` }
 }
 
@@ -50,13 +64,19 @@ export function keepingOneDisk(ensemble: EnsembleHealth, next: readonly Member[]
 /** The upload that precedes a change of the voters. It serves one leadership. */
 export class UploadBeforeChange {
   readonly #store: Pick<StoreStatus, 'whenStored' | 'lacksTree'>
+  readonly #clock: Pick<Clock, 'now'>
   readonly #stored: () => void
-  #upload: { readonly version: Zxid; readonly ending: AbortController; isStored: boolean } | undefined
+  #upload: Upload | undefined
 
   /** @param stored is called when a change need not wait any longer */
-  constructor(store: Pick<StoreStatus, 'whenStored' | 'lacksTree'>, stored: () => void) {
+  constructor(store: Pick<StoreStatus, 'whenStored' | 'lacksTree'>, clock: Pick<Clock, 'now'>, stored: () => void) {
     this.#store = store
+    this.#clock = clock
     this.#stored = stored
+  }
+
+  get isSlow(): boolean {
+    return this.#upload?.isStored === false && this.#clock.now() - this.#upload.beganAt >= SLOW_UPLOAD_MS
   }
 
   /**
@@ -86,7 +106,7 @@ export class UploadBeforeChange {
   }
 
   #begin(needed: Zxid, version: Zxid): void {
-    const upload = { version, ending: new AbortController(), isStored: false }
+    const upload = { version, beganAt: this.#clock.now(), ending: new AbortController(), isStored: false }
     this.#upload = upload
     void this.#store.whenStored(needed, upload.ending.signal).then(isStored => {
       if (this.#upload !== upload) return

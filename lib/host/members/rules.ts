@@ -2,7 +2,7 @@
  * The rules of autopilot. Each proposes the next voters, gives a reason to wait, or is skipped.
  *
  * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum. The exceptions
- *   are a store that keeps the data, and a single voter: any standby takes over while it restarts.
+ *   are a rollout to memory with a store, and a single voter: any standby takes over while it restarts.
  * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
  */
 import type { Member } from '../../model/members/ensemble-config.ts'
@@ -129,7 +129,7 @@ function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
   const relieved = without(stopping, voters)
   if (relieved.length === 0 || ensemble.failuresSurvived(voters) < 0) return undefined
   const losesPermanent = ensemble.hasPermanentQuorum(ensemble.voters) && !ensemble.hasPermanentQuorum(voters)
-  if (losesPermanent && !ensemble.storeKeepsData && !(ensemble.options.voters === 1 && voters.length === 1))
+  if (losesPermanent && !ensemble.storeKeepsData(voters) && !(ensemble.options.voters === 1 && voters.length === 1))
     return undefined
   return { voters, why: `${named('voter', relieved)} asked to stop` }
 }

@@ -63,14 +63,14 @@ export class EnsembleHealth {
   readonly canPromote: boolean
   /** Whether the store lets one of two voters go on alone. */
   readonly breaksTies: boolean
-  /** Whether the store has the data after a stop of all, so that the permanent members need not stay a quorum. */
-  readonly storeKeepsData: boolean
   /** Whether only two of three or more members should vote, because of their nodes. */
   readonly keepsTwoVoters: boolean
   /** How many members should vote. With `voters: 1` or a store, it depends on how many there are. */
   readonly wanted: number
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
   readonly sparePermanent: number
+  /** A rollout seems to move a service from permanent members to memory, and the store can take the tree. */
+  readonly #movesToMemory: boolean
   readonly #takesTree: Situation['takesTree']
   readonly #ended: Situation['ended']
   readonly #gone: Situation['gone']
@@ -97,7 +97,7 @@ export class EnsembleHealth {
     this.standbys = this.canPromote ? standbys : standbys.filter(({ id }) => recorded?.has(id))
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
     this.breaksTies = this.isPlain && store?.breaksTies === true
-    this.storeKeepsData = store?.breaksTies === true && this.#takesTree === true
+    this.#movesToMemory = store?.breaksTies === true && this.#takesTree === true && hasSuccessorInMemory(list.members)
     const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter) && !this.hasEnded(voter))
     const reliable = standbys.filter(this.isReliable)
     const available = lasting.length + reliable.length
@@ -156,7 +156,12 @@ export class EnsembleHealth {
 
   /** Whether the list has enough permanent members for a quorum, and only their return ends a stop of all. */
   get needsPermanent(): boolean {
-    return this.sparePermanent >= 0 && !this.storeKeepsData
+    return this.sparePermanent >= 0 && !this.#movesToMemory
+  }
+
+  /** Whether these voters need no permanent quorum. Writes wait for the store only beside a voter in memory. */
+  storeKeepsData(voters: readonly Member[]): boolean {
+    return this.#movesToMemory && !voters.every(hasDisk)
   }
 
   /** The standbys that may get a vote. */
@@ -186,7 +191,8 @@ export class EnsembleHealth {
 
   /** False if these voters would depend on temporary members more than the present ones do, without need. */
   keepsPermanentQuorum(voters: readonly Member[]): boolean {
-    if (!this.needsPermanent || this.wanted === 1 || this.hasPermanentQuorum(voters)) return true
+    if (this.sparePermanent < 0 || this.wanted === 1) return true
+    if (this.storeKeepsData(voters) || this.hasPermanentQuorum(voters)) return true
     const count = (among: readonly Member[]) => among.filter(this.isPermanent).length
     return !this.hasPermanentQuorum(this.voters) && count(voters) >= count(this.voters)
   }
@@ -205,6 +211,12 @@ export function isStandby({ role, standby }: Member): boolean {
 
 export function hasDisk({ volatile }: Member): boolean {
   return volatile !== true
+}
+
+/** Another service in memory says nothing about the return of the permanent members. */
+function hasSuccessorInMemory(members: readonly Member[]): boolean {
+  const services = new Set(members.filter(({ stay }) => stay === 'permanent').map(({ service }) => service))
+  return members.some(member => !hasDisk(member) && services.has(member.service))
 }
 
 export function isTemporary({ stay }: Member): boolean {

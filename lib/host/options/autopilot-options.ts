@@ -32,8 +32,9 @@ export const autopilotNumbers = {
  * - Votes move to permanent members as soon as those have caught up, until they are a quorum. That takes two for 3
  *   `voters`, three for 5 and four for 7, and that many stay listed while they are away. The other votes follow after
  *   `promoteAfterMs`, unless a temporary voter is better for the zones or the nodes.
- * - If all members have a store that can take the tree, temporary members may succeed all permanent ones, and none
- *   stays listed. A vote moves from a disk to memory only after the store has the whole tree.
+ * - If all members have a store that can take the tree, and the service of a permanent member also runs in memory,
+ *   temporary members may succeed all permanent ones, and none stays listed. A vote moves from a disk to memory only
+ *   after the store has the whole tree.
  * - With weights or groups, autopilot only replaces and removes, and a successor inherits both. At `close()`, only a
  *   standby in the same zone takes the vote.
  * - A swap costs an election only if the leader gives up its vote. The leader notices a silent death after a tick, and

@@ -12,6 +12,7 @@ import { storeFaults } from '../fleet/store/virtual-store.ts'
 import { RULE, type RuleRun, type RuleTest, type RuleTests, SET_UP, statusOf } from './rule-test.ts'
 import type { SourceChange } from './source-mutant.ts'
 
+const AUTOPILOT = 'lib/host/members/autopilot.ts'
 const RULES = 'lib/host/members/rules.ts'
 const SAFETY = 'lib/host/members/voter-safety.ts'
 const VOTES = 'lib/host/members/disk-votes.ts'
@@ -114,12 +115,32 @@ function tooLarge(when: string, mutant: SourceChange): RuleTest {
   }
 }
 
+/** Two of three permanent members stop. Temporary ones with these options run, and must not become a quorum alone. */
+function keepsPermanent(when: string, others: readonly Partial<PeerOptions>[], mutant: SourceChange): RuleTest {
+  return {
+    when,
+    instances: 0,
+    mutant: [mutant],
+    async play(fleet, run) {
+      await beginOnDisks(fleet, run, withJoin(fleet))
+      const stopping = fleet.followers
+      const temporary = await serving(
+        run,
+        others.flatMap(options => fleet.add(1, options)),
+      )
+      await fleet.pass(1000)
+      for (const each of stopping) await each.stop()
+      await run.never('two members that may lose writes vote', () => temporary.slice(0, 2).every(({ votes }) => votes))
+    },
+  }
+}
+
 export const diskRules = {
   'A47: a fleet keeps writing through a rollout from disks to memory and back': [
     {
       when: 'each instance restarts at its address',
       instances: 0,
-      mutant: [{ file: SAFETY, from: '>= 0 && !this.storeKeepsData', to: '>= 0' }],
+      mutant: [{ file: SAFETY, from: 'this.storeKeepsData(voters) || ', to: '' }],
       async play(fleet, run) {
         await beginOnDisks(fleet, run, withJoin(fleet))
         fleet.application.isIdle = false
@@ -132,7 +153,7 @@ export const diskRules = {
     {
       when: 'each successor starts first, and the old disks return',
       instances: 0,
-      mutant: [{ file: RULES, from: 'losesPermanent && !ensemble.storeKeepsData', to: 'losesPermanent' }],
+      mutant: [{ file: RULES, from: 'losesPermanent && !ensemble.storeKeepsData(voters)', to: 'losesPermanent' }],
       async play(fleet, run) {
         const disks = await beginOnDisks(fleet, run, withJoin(fleet))
         fleet.application.isIdle = false
@@ -159,6 +180,32 @@ export const diskRules = {
         restarted.start()
         await serving(run, [restarted])
         await allVote(fleet, disks)
+      },
+    },
+    keepsPermanent('only another service is in memory', [{ service: 'another' }, { service: 'another' }], {
+      file: SAFETY,
+      from: ' && services.has(member.service)',
+      to: '',
+    }),
+    keepsPermanent('temporary members have disks', [onDisk, onDisk, {}], {
+      file: SAFETY,
+      from: ' && !voters.every(hasDisk)',
+      to: '',
+    }),
+    {
+      when: 'an upload takes longer than a stop',
+      instances: 0,
+      mutant: [{ file: AUTOPILOT, from: 'upload?.isSlow', to: 'false' }],
+      async play(fleet, run) {
+        await beginOnDisks(fleet, run, withJoin(fleet))
+        const successors = await serving(run, fleet.add(2))
+        const { leader, followers } = fleet
+        await fleet.pass(1000)
+        fleet.failStore(limited(() => ({ effectMs: 4500, answerMs: 4510 }), { kind: 'write', object: objects.index }))
+        await leader.zk!.create('/last')
+        await fleet.stop(followers)
+        await allWrite(fleet)
+        await fleet.until(RULE, () => !successors.some(({ votes }) => votes) && 'the upload never ends', 20_000)
       },
     },
   ],
