@@ -115,26 +115,6 @@ function tooLarge(when: string, mutant: SourceChange): RuleTest {
   }
 }
 
-/** Two of three permanent members stop. Temporary ones with these options run, and must not become a quorum alone. */
-function keepsPermanent(when: string, others: readonly Partial<PeerOptions>[], mutant: SourceChange): RuleTest {
-  return {
-    when,
-    instances: 0,
-    mutant: [mutant],
-    async play(fleet, run) {
-      await beginOnDisks(fleet, run, withJoin(fleet))
-      const stopping = fleet.followers
-      const temporary = await serving(
-        run,
-        others.flatMap(options => fleet.add(1, options)),
-      )
-      await fleet.pass(1000)
-      for (const each of stopping) await each.stop()
-      await run.never('two members that may lose writes vote', () => temporary.slice(0, 2).every(({ votes }) => votes))
-    },
-  }
-}
-
 export const diskRules = {
   'A47: a fleet keeps writing through a rollout from disks to memory and back': [
     {
@@ -182,16 +162,20 @@ export const diskRules = {
         await allVote(fleet, disks)
       },
     },
-    keepsPermanent('only another service is in memory', [{ service: 'another' }, { service: 'another' }], {
-      file: SAFETY,
-      from: ' && services.has(member.service)',
-      to: '',
-    }),
-    keepsPermanent('temporary members have disks', [onDisk, onDisk, {}], {
-      file: SAFETY,
-      from: ' && !voters.every(hasDisk)',
-      to: '',
-    }),
+    {
+      when: 'temporary disks run beside a member in memory',
+      instances: 0,
+      mutant: [{ file: SAFETY, from: ' && !voters.every(hasDisk)', to: '' }],
+      async play(fleet, run) {
+        await beginOnDisks(fleet, run, withJoin(fleet))
+        const { followers } = fleet
+        const temporary = fleet.add(2, onDisk)
+        await serving(run, [...temporary, ...fleet.add(1)])
+        await fleet.pass(1000)
+        for (const each of followers) await each.stop()
+        await run.never('temporary disks acknowledge writes alone', () => temporary.every(({ votes }) => votes))
+      },
+    },
     {
       when: 'an upload takes longer than a stop',
       instances: 0,

@@ -1,6 +1,7 @@
+import { Readable } from 'node:stream'
 import { deflateSync, inflateSync } from 'node:zlib'
 import { expect } from 'chai'
-import { compress, concatenated, deflated, fromParts } from '../../../lib/store/backup-parts.ts'
+import { compress, concatenated, concatenatedUpTo, deflated, fromParts } from '../../../lib/store/backup-parts.ts'
 import { noise } from './stores.ts'
 
 const KIB = 1024
@@ -42,6 +43,13 @@ describe('the compression of a backup', () => {
       return bytes / KIB
     }
     expect([0, 1, 512, 513, 2 * KIB, 128 * KIB, 2 ** 20].map(kibFor)).to.deep.equal([8, 8, 8, 16, 32, 256, 256])
+  })
+
+  it('A50: joins all chunks up to a limit, and none above it', async () => {
+    const chunks = () => compress(Readable.from([noise(KIB)]))
+    const whole = await concatenated(chunks())
+    expect((await concatenatedUpTo(chunks(), 2 * KIB))?.length).to.equal(whole.length)
+    expect(await concatenatedUpTo(chunks(), KIB / 2)).to.equal(undefined)
   })
 
   it("A50: gives a block memory of its own, so that it keeps no piece of Node's pool", () => {

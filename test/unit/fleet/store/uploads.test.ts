@@ -169,6 +169,15 @@ describe('a base and its changes', () => {
     expect(states.map(each => paths.knows(each))).to.eql([false, true, true, false, false, true, false])
   })
 
+  it('A17: add up if the changes have several large znodes', async () => {
+    const [whole, after] = [await base(), replica.zxid]
+    for (const path of ['/a', '/b', '/c']) {
+      write(path)
+      replica.tree.setData(path, Buffer.alloc(30_000, path), replica.zxid.counter, replica.zxid, 0)
+    }
+    await verify(whole, changes(after))
+  })
+
   it('are refused with a gap, or without their end', async () => {
     const whole = await base()
     for (const path of ['/a', '/b']) write(path)
