@@ -86,6 +86,14 @@ export class Positions {
     this.#seen = later(this.#seen, zxid)
   }
 
+  /** Call it before a mirror of the peer goes live. The peer's report of its leader would come a moment later. */
+  sawLeader(): void {
+    if (this.#progress.hasLeader) return
+    this.#progress = { zxid: this.#progress.zxid, hasLeader: true }
+    this.#poll = undefined
+    this.#goOn()
+  }
+
   /** How a wait for this position would end at once. Undefined if the caller must wait. */
   check(zxid: Zxid): Reach | undefined {
     if (this.#isApplied(zxid) && this.#areMirrorsCurrent()) return this.#ends(zxid, 'reached')

@@ -311,7 +311,10 @@ function seenBy(positions: Positions, receiver: SubtreeFeedReceiver): SubtreeFee
       positions.saw(list.at(-1)!.zxid)
       receiver.transactions(list)
     },
-    stale: stale => receiver.stale(stale),
+    stale(stale) {
+      if (!stale) positions.sawLeader()
+      receiver.stale(stale)
+    },
     ended: error => receiver.ended(error),
   }
 }
