@@ -139,7 +139,12 @@ export class OpeningChannel implements Channel {
     }
   }
 
-  readonly readReplica: Channel['readReplica'] = async request => this.#opened?.readReplica?.(request)
+  /** Drops the late answer of a former peer. Its zxid may be above all of the next one, and would hide them (C33). */
+  readonly readReplica: Channel['readReplica'] = async request => {
+    const opened = this.#opened
+    const answer = await opened?.readReplica?.(request)
+    return opened === this.#opened ? answer : undefined
+  }
 
   readonly nextProgress: Channel['nextProgress'] = known => {
     if (this.#opened !== undefined) return this.#opened.nextProgress!(known)

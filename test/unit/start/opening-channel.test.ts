@@ -17,4 +17,15 @@ describe('the channel of a peer that is opening', () => {
     isConfirmed = true
     expect(seen()).to.equal(true)
   })
+
+  it('C33: drops an answer from the replica of a peer that it has left', async () => {
+    const channel = new OpeningChannel({ clock: systemClock(), dataBytesMax: 1024 }, false)
+    const answer = { zxid: { epoch: 9, counter: 1 } }
+    channel.settle({ readReplica: async () => answer } as unknown as Channel)
+    const read = () => channel.readReplica!({ kind: 'exists', path: '/', watch: false })
+    expect(await read()).to.equal(answer)
+    const late = read()
+    channel.reset()
+    expect(await late).to.equal(undefined)
+  })
 })
