@@ -1,12 +1,13 @@
 /** No message overtakes a write: the waits of a receiver that is behind, their ends, and what stays in order. */
 import { expect } from 'chai'
 import { internalsOf } from '../../../lib/client/session/client-internals.ts'
+import { settings, sharedMap, sharedValue } from '../../../lib/index.ts'
 import { zxid } from '../../../lib/model/zxid.ts'
 import { positionHandler } from '../../../lib/monitoring/index.ts'
 import { HeldFrames } from '../../../lib/recipes/bus/held-frames.ts'
 import { RateLimiter } from '../../../lib/recipes/index.ts'
 import { replaceMethod } from '../mutants/mutant.ts'
-import { LaggingBench, type Way } from './lagging-bench.ts'
+import { type Instance, LaggingBench, type Way } from './lagging-bench.ts'
 
 const FORGED = '0xffffffff00000001'
 const REFUSED = 'OPERATION_TIMEOUT not-applied'
@@ -55,6 +56,19 @@ for (const way of ['in process', 'thread', 'wire'] satisfies Way[])
       await bench.lag()
       healAfter(300)
       expect((await ask())[0]).to.equal(true)
+    })
+
+    it('C33: has the write in its shared values, maps and settings', async () => {
+      const { ensemble, ahead, behind } = bench
+      const open = ({ zk }: Instance) =>
+        Promise.all([sharedValue(zk, '/value'), sharedMap(zk, '/map'), settings(zk, '/config', { defaults: { n: 0 } })])
+      const [[value, map, config], theirs] = await ensemble.run(Promise.all([open(behind), open(ahead)]))
+      await ensemble.run(behind.bus.serve('check', () => [value.value, map.get('k'), config.value.n]))
+      await ask()
+      await bench.lag()
+      await Promise.all([theirs[0].set(1), theirs[1].set('k', 2), ahead.zk.create('/config/n', 3, { parents: true })])
+      healAfter(300)
+      expect((await ask())[0]).to.deep.equal([1, 2, 3])
     })
 
     it('C33: does not wait without a leader, and waits again with the next one', async () => {
@@ -230,6 +244,28 @@ describe('a frame that is held', () => {
     await bench.lag()
     ensemble.clock.schedule(300, () => ensemble.heal())
     expect((await bench.timed(ahead.bus.request('forward', 'k', null)))[0]).to.equal(true)
+  })
+
+  it('C33: may be the failure of a handler that has written', async () => {
+    const { ensemble, ahead, behind } = bench
+    await ensemble.run(ahead.bus.serve('fail', () => Promise.reject(new Error('sold out'))))
+    await bench.timed(behind.bus.request('fail', 'first', null))
+    await bench.lag()
+    ensemble.clock.schedule(300, () => ensemble.heal())
+    const [result] = await bench.timed(behind.bus.request('fail', 'k', null))
+    expect([result, behind.tokens.has('a')]).to.deep.equal(['HANDLER_FAILED unknown', true])
+  })
+
+  it('C33: follows a write that its sender knows only from an event', async () => {
+    const { ensemble, ahead, behind } = bench
+    const [sender, heard] = [await bench.open(ahead.id), await bench.listen(behind)]
+    await sender.tokens.close()
+    sender.zk.events$('/tokens/a').subscribe(({ type }) => type === 'created' && sender.bus.publish('news', type))
+    await bench.lag()
+    await ensemble.advance(300)
+    ensemble.heal()
+    await ensemble.advance(100)
+    expect(heard).to.deep.equal(['created true'])
   })
 
   it('C33: is never one of a rate limiter', async () => {
