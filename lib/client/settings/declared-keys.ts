@@ -19,6 +19,8 @@ export const NONSENSE = Symbol('nonsense')
 export class DeclaredKeys {
   readonly names = new Set<string>()
   readonly #inner = new Map<string, DeclaredKeys>()
+  /** Its last trial has found no name. Until then it gets no undeclared section, which would hide a lookup. */
+  #isComplete = false
 
   /** @param output shows the sections and values that the schema has defaults for */
   static of(schema: StandardSchema<unknown>, input: unknown, output: unknown): DeclaredKeys {
@@ -46,6 +48,14 @@ export class DeclaredKeys {
     return this.at(path.slice(0, -1))?.names.has(path.at(-1)!) === true
   }
 
+  /** Whether a name of `path` is undeclared in an object that declares others, and so is no key of a record. */
+  isBeside(path: Path): boolean {
+    return path.some((name, depth) => {
+      const { names } = this.at(path.slice(0, depth)) ?? {}
+      return names !== undefined && names.size > 0 && !names.has(name)
+    })
+  }
+
   /** The innermost keys that only declared names lead to. So none has a name from the data. */
   paths(): Path[] {
     return [...this.names].flatMap(name => {
@@ -55,8 +65,11 @@ export class DeclaredKeys {
   }
 
   #trial(input: unknown, output: unknown, depth: number, withUndeclared: boolean, onFound: () => void): object {
-    const sections = withUndeclared && isPlainObject(input) ? Object.keys(input) : []
-    const names = new Set([...this.names, ...sections.filter(name => isPlainObject(fieldOf(input, name)))])
+    const inInput = withUndeclared && isPlainObject(input) ? Object.keys(input) : []
+    const sections = inInput.filter(name => !this.names.has(name) && isPlainObject(fieldOf(input, name)))
+    const names = new Set([...this.names, ...(this.#isComplete ? sections : [])])
+    if (!this.#isComplete && sections.length > 0) onFound()
+    this.#isComplete = true
     const fields = [...names].flatMap(name => {
       const [given, made] = [valueAt(input, [name]), valueAt(output, [name])]
       const value = given === undefined ? made : given
@@ -68,6 +81,7 @@ export class DeclaredKeys {
       // Libraries look for `then` and `constructor` in any object.
       if (names.has(name) || this.names.has(name) || name === 'then' || name in Object.prototype) return
       this.names.add(name)
+      this.#isComplete = false
       onFound()
     })
   }
@@ -122,16 +136,7 @@ export function unreadKeys(
 ): Path[] {
   const undeclared = paths.filter(path => !declared.has(path))
   const nonsense = accepting(schema, input, undeclared, NONSENSE)
-  // Arktype copies a key that it does not declare into its output, whose type lacks that key.
-  const isBesideDeclared = (path: Path) =>
-    path.some((name, depth) => {
-      const { names } = declared.at(path.slice(0, depth)) ?? {}
-      return names !== undefined && names.size > 0 && !names.has(name)
-    })
-  const isArktype = schema['~standard'].vendor === 'arktype'
-  const copied = nonsense.paths.filter(
-    path => isArktype && valueAt(nonsense.output, path) === NONSENSE && isBesideDeclared(path),
-  )
+  const copied = nonsense.paths.filter(path => isOnlyCopied(schema, nonsense.output, path, declared))
   // A fallback or a coercion may give the same value by chance, but not without the key too.
   const hasNoEffect = (other: unknown) => {
     // Thousands of keys may share one part of the output.
@@ -144,6 +149,19 @@ export function unreadKeys(
   }
   const removed = accepting(schema, input, nonsense.paths.filter(hasNoEffect(nonsense.output)), undefined)
   return [...copied, ...removed.paths.filter(hasNoEffect(removed.output))]
+}
+
+/**
+ * Arktype copies a key that it does not declare into its output, whose type lacks that key.
+ * @param output of an input with `NONSENSE` at `path`
+ */
+export function isOnlyCopied(
+  schema: StandardSchema<unknown>,
+  output: unknown,
+  path: Path,
+  declared: DeclaredKeys,
+): boolean {
+  return schema['~standard'].vendor === 'arktype' && valueAt(output, path) === NONSENSE && declared.isBeside(path)
 }
 
 /** The part of an output that would show the key: its own value, or else the innermost value on the way to it. */

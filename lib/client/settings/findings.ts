@@ -94,7 +94,8 @@ function textOf(value: unknown): string {
 export function refusedDrops(drops: readonly Drop[], { secrets }: Context): Finding[] {
   return drops.map(({ section, keys }) => {
     const name = secrets.shown(section).join('.')
-    const all = [...new Set(keys.map(key => secrets.shown(key).join('.')))]
+    // The output may have the keys of a secret under another name.
+    const all = secrets.covers(section) ? [name] : [...new Set(keys.map(key => secrets.shown(key).join('.')))]
     const shown = all.slice(0, DROPS_SHOWN)
     const more = all.length > shown.length ? ` and ${all.length - shown.length} more` : ''
     const why = `a part of it would drop the schema's default of ${shown.join(', ')}${more}`

@@ -7,7 +7,15 @@ import { isSameValue } from '../values/frozen.ts'
 import type { StandardSchema } from '../values/schema.ts'
 import { DeclaredKeys, type Path, startsWith, tryInput, withValues } from './declared-keys.ts'
 import { type MergedSources, valueAt } from './merged-sources.ts'
-import { droppedKeys, isGiven, leavesOf, mayHaveDefault, partAt, type Validated } from './section-defaults.ts'
+import {
+  droppedKeys,
+  isGiven,
+  leavesOf,
+  mayBeDerived,
+  mayHaveDefault,
+  partAt,
+  type Validated,
+} from './section-defaults.ts'
 import { validateMerged } from './validation.ts'
 
 interface Placed {
@@ -42,7 +50,8 @@ export function keepDefaults(given: MergedSources, variables: readonly Placed[],
   const issues = defaults.flatMap(({ section, output }) => {
     const dropped = () => droppedOf(section, input.now, sections, context)
     const first = dropped()
-    const needed = new Set(first.map(idOf))
+    const isInDoubt = mayBeDerived(context.schema, section, output, input.now)
+    const needed = new Set(first.filter(key => !isInDoubt(key)).map(idOf))
     const hasAdded = needed.size > 0 && input.add(section, output, key => needed.has(idOf(key)))
     const isLost = (key: Path) => !isSameValue(partAt(input.now.output, key), partAt(output, key))
     const lost = [...input.misread(section), ...first.filter(isLost), ...(hasAdded ? dropped() : [])]
@@ -69,7 +78,8 @@ class CompletedInput {
 
   /** Adds the chosen values that `output` has in a section, and the input lacks. Returns whether there were any. */
   add(section: Path, output: unknown, isChosen: (key: Path) => boolean): boolean {
-    const values = leavesOf(partAt(output, section), section)
+    // A value for the section itself would replace the variables.
+    const values = leavesOf(partAt(output, section), section).filter(([key]) => key.length > section.length)
     const chosen = values.filter(([key]) => !isGiven(this.now.input, key) && isChosen(key))
     if (chosen.length === 0) return false
     for (const each of chosen) this.#kept.push(each)

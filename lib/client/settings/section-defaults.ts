@@ -7,7 +7,7 @@
  */
 import { isPlainObject, isSameValue } from '../values/frozen.ts'
 import type { StandardSchema } from '../values/schema.ts'
-import { DeclaredKeys, NONSENSE, type Path, startsWith, tryInput, withValues } from './declared-keys.ts'
+import { DeclaredKeys, isOnlyCopied, NONSENSE, type Path, startsWith, tryInput, withValues } from './declared-keys.ts'
 import { DEPTH_MAX, fieldOf, type MergedSources, valueAt } from './merged-sources.ts'
 
 type Schema = StandardSchema<unknown>
@@ -84,9 +84,11 @@ export function droppedKeys(
   const outputWith = (values: Iterable<readonly [Path, unknown]>) => tryInput(schema, withValues(after.input, values))
   const changed = leavesOf(before.output, []).filter(leaf => !has(after.output, leaf) && !isGiven(after.input, leaf[0]))
   if (changed.length === 0) return []
-  const given = leavesOf(valueAt(after.input, section), section).map(([path]) => path)
-  const withOldValues = outputWith(given.map(path => [path, partAt(before.output, path)])).value
-  const withoutGiven = outputWith(given.map(path => [path, undefined])).value
+  const former = partAt(before.output, section)
+  const { given, withOldValues } = tryOldValues(schema, section, before.output, after.input)
+  // A fallback, such as zod's `catch`, gives the whole default for an incomplete section too.
+  const hasFallback = isSameValue(partAt(outputWith([[section, NONSENSE]]).value, section) ?? NONSENSE, former)
+  const withoutGiven = hasFallback ? undefined : outputWith(given.map(path => [path, undefined])).value
   const repeated = tryInput(schema, before.input).value
   const unexplained = changed.filter(leaf => {
     // An object of a class, or a random default, is new in each output.
@@ -94,11 +96,14 @@ export function droppedKeys(
     return isComparable && !has(withOldValues, leaf) && !has(withoutGiven, leaf)
   })
   const withAll = outputWith(unexplained.filter(([path]) => startsWith(path, section))).value
-  const isRead = (leaf: readonly [Path, unknown]) =>
-    startsWith(leaf[0], section) &&
-    (has(withAll, leaf) || !isSameResult(outputWith([leaf]), outputWith([[leaf[0], NONSENSE]]), leaf[0]))
+  const isRead = (leaf: readonly [Path, unknown]): boolean => {
+    const [path] = leaf
+    if (!startsWith(path, section)) return false
+    const withNonsense = outputWith([[path, NONSENSE]])
+    if (isOnlyCopied(schema, withNonsense.value, path, declared)) return false
+    return has(withAll, leaf) || !isSameResult(outputWith([leaf]), withNonsense, path)
+  }
   // If the section's output is a valid input and has the key, only the given keys exclude it: they choose a variant.
-  const former = partAt(before.output, section)
   const withDefault = former === undefined ? undefined : outputWith([[section, former]]).value
   // The output does not show these inputs, so the section's default may have had them.
   const hasHiddenInput = (declared.at(section)?.paths() ?? [])
@@ -108,12 +113,32 @@ export function droppedKeys(
     )
   const isDropped = (leaf: readonly [Path, unknown]): boolean => {
     const [path, value] = leaf
+    // The default is a variant that is no object, as in `cors: true`.
+    if (startsWith(section, path) && !hasFallback && has(withDefault, leaf)) return false
     if (isRead(leaf)) return true
     if (partAt(after.output, path) === undefined) return !has(withDefault, leaf)
     // A schema makes null or false of an optional section that is absent.
     return hasHiddenInput && (former !== undefined || Boolean(value))
   }
   return unexplained.filter(isDropped).map(([path]) => path)
+}
+
+/** The given keys of a section, and the output if they had the values of `former`. */
+function tryOldValues(schema: Schema, section: Path, former: unknown, input: unknown) {
+  const given = leavesOf(valueAt(input, section), section).map(([path]) => path)
+  const old = given.map(path => [path, partAt(former, path)] as const)
+  return { given, withOldValues: tryInput(schema, withValues(input, old)).value }
+}
+
+/**
+ * Whether a key follows from given keys that the schema converts. Their old inputs are unknown then, and so is whether
+ * the section's default had this key.
+ * @param former the output with that default
+ */
+export function mayBeDerived(schema: Schema, section: Path, former: unknown, now: Validated): (key: Path) => boolean {
+  const { given, withOldValues } = tryOldValues(schema, section, former, now.input)
+  const differsFrom = (output: unknown) => (key: Path) => !isSameValue(partAt(withOldValues, key), partAt(output, key))
+  return withOldValues !== undefined && given.some(differsFrom(former)) ? differsFrom(now.output) : () => false
 }
 
 function isSameResult(a: ReturnType<typeof tryInput>, b: ReturnType<typeof tryInput>, path: Path): boolean {

@@ -20,8 +20,9 @@ import type { Sources } from '../all-sources.ts'
 import type { ChangeOptions, ResetOptions } from '../change-options.ts'
 import { startsWith } from '../declared-keys.ts'
 import { placeVariables } from '../environment.ts'
-import { DEPTH_MAX, type MergedSources, valueAt } from '../merged-sources.ts'
+import { DEPTH_MAX, MergedSources, valueAt } from '../merged-sources.ts'
 import { parseRevision } from '../revision.ts'
+import { isGiven } from '../section-defaults.ts'
 import { type Edit, KeyChange } from './key-change.ts'
 import { type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from './key-edits.ts'
 import { SettingsDraft } from './settings-draft.ts'
@@ -35,6 +36,8 @@ export interface ChangeTarget {
 interface Request {
   readonly keys: readonly Key[]
   readonly replaced?: readonly Key[]
+  /** Ends the message of a refusal. */
+  readonly advice?: readonly string[]
   /** The names are those of an object, so a dot never joins two of them. */
   readonly isExact: boolean
   readonly edit: Edit
@@ -69,7 +72,21 @@ export function changeSettings(target: ChangeTarget, values: unknown, options: C
       throw badArguments(`change: this process gets ${shown(path)} from ${origin.at}. Leave it out, or change that`)
   const entries = Object.entries(json).map(([name, value]) => ({ names: [name], value }))
   const edit: Edit = draft => draft.set(entries, replaced)
-  return perform(target, { keys, replaced, isExact: true, edit, prepare: draft => edit(draft).then(() => []) }, options)
+  const prepare = (draft: SettingsDraft) => edit(draft).then(() => [])
+  const advice = adviceOnDefaults(sources, replaced, json)
+  return perform(target, { keys, replaced, advice, isExact: true, edit, prepare }, options)
+}
+
+/** The tree cannot remove a key of the option `defaults`, so a strict union may refuse the replaced object. */
+function adviceOnDefaults({ putDefaults, secrets }: Sources, replaced: readonly Key[], json: object): string[] {
+  if (replaced.length === 0) return []
+  const defaults = new MergedSources()
+  putDefaults(defaults)
+  const staying = defaults
+    .parts()
+    .filter(([path]) => replaced.some(({ names }) => startsWith(path, names)) && !isGiven(json, path))
+  const names = [...new Set(staying.map(([path]) => secrets.shown(path).join('.')))].join(', ')
+  return names ? [`The option defaults still adds ${names}. To replace that too, move the default into the schema`] : []
 }
 
 export function resetSettings(target: ChangeTarget, given: unknown, options: ResetOptions): Promise<void> {
@@ -144,7 +161,7 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Res
         const asking = { ...waiting(CHECK_MS), present, replaced, skipUnanswered }
         const checked = draft.znodes.length === 0 ? undefined : await checkChange(zk, path, draft.znodes, asking)
         awaited = []
-        await requirePassed(draft, request.keys, checked, unknown)
+        await requirePassed(draft, request, checked, unknown)
         for (const warning of checked?.warnings ?? []) warnings.add(warning)
         return true
       }
@@ -169,7 +186,7 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Res
 
 async function requirePassed(
   draft: SettingsDraft,
-  keys: readonly Key[],
+  { keys, advice = [] }: Request,
   checked: CheckedChange | undefined,
   unknown: readonly string[],
 ): Promise<void> {
@@ -181,7 +198,7 @@ async function requirePassed(
     const issues = [...distinct.values()].flatMap(({ name, why: message = 'is refused', drops = [name] }) =>
       drops.map(each => ({ path: pathOf(each), message })),
     )
-    const remedy = checked?.hasDrops ? ['Give those keys too, or name the section in the option replace'] : []
+    const remedy = checked?.hasDrops ? ['Give those keys too, or name the section in the option replace'] : advice
     throw new ZooKeeperError('INVALID_DATA', [refusals.join('; '), ...remedy].join('. '), { issues })
   }
   if (unanswered.length > 0)

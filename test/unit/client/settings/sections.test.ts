@@ -161,6 +161,18 @@ const cases: Record<string, Case> = {
     given: { tls: { port: 8443 } },
     drops: ['tls.wait'],
   },
+  'a key that may follow from a converted one': {
+    schemas: {
+      zod: z.object({
+        wait: z
+          .object({ min: z.number().transform(toMs), max: z.number().optional() })
+          .prefault({ min: 1 })
+          .transform(({ min, max = 2 * min }) => ({ min, max })),
+      }),
+    },
+    given: { wait: { min: 5 } },
+    drops: ['wait.max'],
+  },
   'a renamed key': {
     schemas: {
       zod: z.object({ tls: zodTls.prefault(tls).transform(({ port, verify }) => ({ port, strict: verify })) }),
@@ -229,9 +241,23 @@ const cases: Record<string, Case> = {
       'zod, a plain union': z.object({ storage: z.union(unionOf(z.strictObject)).default(s3) }),
       valibot: v.object({ storage: v.optional(valibotStorage, s3) }),
       arktype: type({ storage: arkStorage.default(() => s3) }),
+      'arktype, not strict': type({
+        storage: type({ kind: "'s3'", bucket: 'string' })
+          .or({ kind: "'disk'", folder: 'string' })
+          .default(() => s3),
+      }),
     },
     given: { storage: disk },
     value: { storage: disk },
+  },
+  'an object in place of a default that is none': {
+    schemas: {
+      zod: z.object({ cors: z.union([z.boolean(), z.object({ origin: z.string() })]).default(true) }),
+      valibot: v.object({ cors: v.optional(v.union([v.string(), v.object({ origin: v.string() })]), '*') }),
+      arktype: type({ cors: type({ origin: 'string' }).or('boolean').default(true) }),
+    },
+    given: { cors: { origin: 'a' } },
+    value: { cors: { origin: 'a' } },
   },
   'an optional section': {
     schemas: { zod: z.object({ proxy: zodTls.optional().transform(all => (all ? withUrl(all).url : null)) }) },
@@ -305,6 +331,13 @@ describe('one key of settings', () => {
         }
       })
 
+  it('W25: drops no key of a fallback for a section', async () => {
+    for (const schema of [z.object({ tls: zodTls.catch(tls) }), v.object({ tls: v.fallback(valibotTls, tls) })]) {
+      await using config = await open(schema)
+      expect(keysIn(await refused(config.change({ tls: { port: 1 } }), 'INVALID_DATA'))).to.deep.equal(['tls.verify'])
+    }
+  })
+
   it('W25: names the remedy, and may drop defaults by replace and reset', async () => {
     const schema = z.object({ web: z.object({ tls: zodTls, name: z.string().optional() }).default({ tls, name: 'a' }) })
     const config = await open(schema)
@@ -348,6 +381,14 @@ describe('one key of settings', () => {
     expect(JSON.stringify([error.message, error.issues]))
       .to.include('tokens')
       .and.not.include('hunter2')
+  })
+
+  it('names no key of a secret that the schema renames', async () => {
+    const tokens = z.record(z.string(), z.string()).default({ hunter2: 'x' })
+    const schema = z.object({ tokens }).transform(all => ({ auth: all.tokens }))
+    const config = await open(schema, { secrets: ['tokens'] })
+    const error = await refused(config.change({ tokens: { other: 'y' } }), 'INVALID_DATA')
+    expect(JSON.stringify([error.message, error.issues])).not.to.include('hunter2')
   })
 
   const inMs = ({ seconds }: { seconds: number }) => ({ ms: toMs(seconds) })
@@ -404,6 +445,11 @@ describe('one key of settings', () => {
       await config.change({ a: { b: 0 } })
     })
 
+  it('W26: is accepted inside any object in a new entry of a record of arktype', async () => {
+    const config = await open(type({ 'hosts?': { '[string]': { port: 'number', 'labels?': 'object' } } }))
+    await config.change({ hosts: { a: { port: 1, labels: { zone: 'b' } } } })
+  })
+
   it('W26: suggests no key inside a secret', async () => {
     const schema = z.object({ login: z.object({ hunter2: z.string().default('') }).prefault({}) })
     const config = await open(schema, { secrets: ['login'] })
@@ -426,6 +472,12 @@ describe('one key of settings', () => {
       const { value, stat } = await zk.get(path)
       expect([value, stat.version]).to.deep.equal([{ storage: disk, other: 1 }, 1])
     })
+
+  it('names the keys that the option defaults adds to a replaced object, if that is refused', async () => {
+    const config = await open(z.object({ storage: zodStorage }), { defaults: { storage: s3 } })
+    const { message } = await refused(config.change({ storage: disk }, { replace: 'storage' }), 'INVALID_DATA')
+    expect(message).to.include('The option defaults still adds storage.bucket. To replace')
+  })
 
   it('replaces an object whose keys have znodes, and leaves each remaining key in its znode', async () => {
     await zk.create(path, { storage: { region: 'eu' }, limits: { a: 1 } })
