@@ -16,12 +16,14 @@
 import type { IncomingMessage } from 'node:http'
 import { checkChange, objectionsOf, overtaken } from '../../client/calls/change-check.ts'
 import { type ChangedZnode, changedFields, confirmChange, settingIn } from '../../client/calls/confirmation.ts'
+import { acrossConnections } from '../../client/calls/consumer-list.ts'
 import { IF_MISSING, type UndoOptions } from '../../client/calls/history.ts'
 import type { TransactionView } from '../../client/calls/transaction-view.ts'
 import type { Client } from '../../client/client.ts'
 import { durable } from '../../client/durable.ts'
 import { internalsOf } from '../../client/session/client-internals.ts'
 import { except } from '../../client/session/reply-error.ts'
+import { repeatLostWrite } from '../../client/settings/change/repeated-write.ts'
 import { editedValue } from '../../client/settings/edited-value.ts'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
 import { formatId } from '../../model/ids.ts'
@@ -55,7 +57,7 @@ interface Change extends QueueChange {
 interface Plan {
   /** The new data of the znode, for the check. Null deletes it. A change of a queue has none. */
   readonly data?: Uint8Array | null
-  write(): Written
+  write(): Promise<Awaited<Written>>
 }
 
 const plans = new Map<string, (change: Change) => Plan | Promise<Plan>>([
@@ -92,7 +94,8 @@ export class Changes {
     return this.#once(query.get('attempt'), async () => {
       const zk = await openClient()
       try {
-        const value = name === 'set' || name === 'check' ? await editedValue(zk, path, sent) : sent
+        const value =
+          name === 'set' || name === 'check' ? await acrossConnections(() => editedValue(zk, path, sent)) : sent
         if (name === 'check') return await check(zk, await proposed(zk, path, value))
         const meanings = query.has('typed') ? await meaningsOf(zk, path, query.get('name')) : [{ path }]
         if (meanings.length > 1) return { code: 'AMBIGUOUS', message: 'This may be a path or a key.', meanings }
@@ -116,7 +119,12 @@ export class Changes {
 
 async function perform(name: string, change: Change): Promise<Changed | Failure> {
   const { zk, path, query } = change
-  const { data, write } = await plans.get(name)!(change)
+  const plan = async (each: Change) => plans.get(name)!(each)
+  const { data, write: first } = await plan(change)
+  const again = { ...change, query: new URLSearchParams([...query, ['again', 'true'], ['attempt', '']]) }
+  // Only a change of a znode can tell whether its lost write has taken effect.
+  const write =
+    data === undefined ? first : () => repeatLostWrite(async loss => (loss ? (await plan(again)).write() : first()))
   if (data === undefined || query.has('anyway')) return { path, ...(await writeAndStore(zk, write)) }
   const znode = await proposed(zk, path, data)
   if (!query.has('checked')) {
@@ -132,7 +140,7 @@ type Proposed = ChangedZnode & { readonly data: Uint8Array | null }
 
 async function proposed(zk: Client, path: string, data: Uint8Array | null): Promise<Proposed> {
   if (data === null) return { path, data, fields: [] }
-  const before = await except(['NO_NODE', 'NO_AUTH'], zk.get(path))
+  const before = await acrossConnections(() => except(['NO_NODE', 'NO_AUTH'], zk.get(path)))
   return { path, data, fields: changedFields(settingIn(before?.value), settingIn(data)) }
 }
 
@@ -148,9 +156,9 @@ async function confirm(zk: Client, znode: Proposed): Promise<Pick<Changed, 'unco
   try {
     const options = { timeoutMs: CHECK_MS, signal, isStillInTree, mayBeUnused: true }
     const { instances, problems, leftOut } = await confirmChange(zk, change, options)
-    const unconfirmed = [...problems, ...leftOut]
-    // Most znodes are no settings.
-    return instances.length > 0 && unconfirmed.length > 0 ? { unconfirmed } : {}
+    // Most znodes are no settings. But a member that is left out may be the only one that follows this znode.
+    const unconfirmed = [...(instances.length > 0 ? problems : []), ...leftOut]
+    return unconfirmed.length > 0 ? { unconfirmed } : {}
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     // The operator may not ask the instances, or the server cannot. The check has said so.

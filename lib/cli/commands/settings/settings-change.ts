@@ -136,7 +136,8 @@ async function changeKeys(
     return 0
   }
   out.result(record)
-  if (change.draft.znodes.length === 0) return 0
+  // After a lost write, the last attempt finds nothing more to remove.
+  if (change.draft.znodes.length === 0 && !change.isInDoubt) return 0
   const { written, isStillInTree } = change.toConfirm(drafted!.edit)
   const asChecked = { flags: { ...flags, check: true }, out, signal }
   const exitCode = await except(

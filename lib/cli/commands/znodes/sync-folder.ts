@@ -4,6 +4,7 @@
  */
 
 import { changedFields } from '../../../client/calls/confirmation.ts'
+import { acrossConnections } from '../../../client/calls/consumer-list.ts'
 import type { Client } from '../../../client/client.ts'
 import { whyNotDurable } from '../../../client/durable.ts'
 import type { ChangeCheck, FolderChange, FolderPass } from '../../../client/folder/folder-sync.ts'
@@ -89,10 +90,13 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       report,
     } as const
     const check = flags.check ? checker({ flags, out, signal, connection }, zk, path!) : undefined
-    const { problems, changes } = await runSync(zk, folder!, path!, options, { check })
+    const sync = () => runSync(zk, folder!, path!, options, { check })
+    // Each pass compares anew, so it is safe to repeat one whose member has stopped.
+    const { problems, changes } = await (wait || (once && flags.check) ? acrossConnections(sync) : sync())
     if (wait && !(flags.check && problems.length > 0)) {
       const znodes = changes.map(({ path, before, after }) => ({ path, fields: changedFields(before, after) }))
-      const change = { path: path!, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes }
+      const zxid = await acrossConnections(() => zk.sync('/', { signal }))
+      const change = { path: path!, isRecursive: true, zxid, znodes }
       const isInSync = async () => {
         const again = await runSync(zk, folder!, path!, { dryRun: true, allowEmpty, prune: flags.prune, signal })
         signal.throwIfAborted()

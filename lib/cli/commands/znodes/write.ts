@@ -3,10 +3,12 @@
 import { once } from 'node:events'
 import { requireUnchanged } from '../../../client/calls/change-check.ts'
 import { changedFields, settingIn } from '../../../client/calls/confirmation.ts'
+import { acrossConnections } from '../../../client/calls/consumer-list.ts'
 import { type CreateStepOptions, op } from '../../../client/calls/transaction.ts'
 import type { Client } from '../../../client/client.ts'
 import { internalsOf } from '../../../client/session/client-internals.ts'
 import { except } from '../../../client/session/reply-error.ts'
+import { writeOnce } from '../../../client/settings/change/repeated-write.ts'
 import { editedValue } from '../../../client/settings/edited-value.ts'
 import { jsonReading } from '../../../client/settings/readings.ts'
 import { isPlainObject } from '../../../client/values/frozen.ts'
@@ -126,15 +128,20 @@ export const set = command({
       refuse('VALUE is missing, and standard input is empty. --allow-empty stores an empty value')
     const zk = await call.connect()
     await checkWait(call, zk, path!)
-    const value = await editedValue(zk, path!, input!, signal)
+    const value = await acrossConnections(() => editedValue(zk, path!, input!, signal))
     const isEmpty = value.length === 0
-    const before =
-      flags.wait || flags.check || isEmpty ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal })) : undefined
+    const read = () => except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal }))
+    const before = flags.wait || flags.check || isEmpty ? await acrossConnections(read) : undefined
     if (isEmpty && !flags['allow-empty']) refuseLoss(path!, before?.value, word === '')
     if (isEmpty && (flags.wait || flags.check) && isPlainObject(settingIn(before?.value)))
       refuse(`an empty value puts the settings of ${path} back to their defaults. If you want that, write '{}'`)
     const options = { version: flags.version, upsert: flags.upsert, parents: flags.parents, signal }
-    const stat = await (flags.check ? setChecked(call, zk, path!, value, options) : zk.set(path!, value, options))
+    const write = () => zk.set(path!, value, options)
+    const stat = await (flags.check
+      ? setChecked(call, zk, path!, value, options)
+      : flags.wait
+        ? writeOnce(zk, { path: path!, data: value, before: before?.stat, signal }, write)
+        : write())
     if (stat === undefined) return 1
     out.result({ path, stat })
     if (!flags.wait) return 0
@@ -163,19 +170,22 @@ async function setChecked(
   options: NonNullable<Parameters<Client['set']>[2]>,
 ): Promise<Stat | undefined> {
   const { signal } = call
-  const before = await except(options.upsert ? 'NO_NODE' : [], zk.get(path, { signal, fresh: true }))
+  const read = () => except(options.upsert ? 'NO_NODE' : [], zk.get(path, { signal, fresh: true }))
+  const before = await acrossConnections(read)
   const fields = changedFields(settingIn(before?.value), settingIn(data))
   const verdict = await askInstances(call, zk, path, [{ path, data, fields }])
   printVerdict(call, verdict)
   if (verdict.refusals.length > 0) call.out.notes(formatAdvice(data, before?.value, call.flags.file))
   if (!passes(call, verdict)) return undefined
-  await requireUnchanged(zk, path, before?.stat, signal)
-  if (options.version !== undefined && options.version !== -1) return zk.set(path, data, options)
-  if (before !== undefined) return zk.set(path, data, { version: before.stat.version, signal })
-  if (options.parents && !(await zk.exists(parentOf(path), { signal })))
-    await zk.create(parentOf(path), undefined, { parents: true, ifMissing: true, signal })
-  const [created] = await zk.multi([op.create(path, data)], { signal })
-  return created.stat
+  return writeOnce(zk, { path, data, before: before?.stat, signal }, async () => {
+    await requireUnchanged(zk, path, before?.stat, signal)
+    if (options.version !== undefined && options.version !== -1) return zk.set(path, data, options)
+    if (before !== undefined) return zk.set(path, data, { version: before.stat.version, signal })
+    if (options.parents && !(await zk.exists(parentOf(path), { signal })))
+      await zk.create(parentOf(path), undefined, { parents: true, ifMissing: true, signal })
+    const [created] = await zk.multi([op.create(path, data)], { signal })
+    return created.stat
+  })
 }
 
 /** `set` stores bytes as they are, so the instances refuse a file that `sync` would convert. */
@@ -212,10 +222,15 @@ export const remove = command({
     const timeout = recursive ? TIMER_MS_MAX : undefined
     const zk = await call.connect()
     await checkWait(call, zk, path)
-    await zk.delete(path, { recursive, version, ifExists, signal, timeout })
+    const write = async () => void (await zk.delete(path, { recursive, version, ifExists, signal, timeout }))
+    if (flags.wait) {
+      const before = await acrossConnections(() => zk.exists(path, { signal }))
+      await writeOnce(zk, { path, data: null, before, signal }, write)
+    } else await write()
     out.result({ path })
     if (!flags.wait) return 0
-    const change = { path, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes: [] }
+    const zxid = await acrossConnections(() => zk.sync('/', { signal }))
+    const change = { path, isRecursive: true, zxid, znodes: [] }
     return awaitInstances(call, zk, change, async () => (await zk.exists(path, { signal })) === undefined)
   },
 })

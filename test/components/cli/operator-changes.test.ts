@@ -1,0 +1,117 @@
+/** Changes by the command and the admin page, while a member stops or is away. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { TreeSide } from '../../../lib/client/folder/tree-side.ts'
+import { SettingsDraft } from '../../../lib/client/settings/change/settings-draft.ts'
+import { FleetConsumers } from '../../../lib/host/consumers/fleet-consumers.ts'
+import { Client, type Peer, settings, text, ZooKeeperError } from '../../../lib/index.ts'
+import { formatId } from '../../../lib/model/ids.ts'
+import { replaceMethod } from '../../simulation/mutants/mutant.ts'
+import { vivarium } from '../../support/command-line.ts'
+import { cleanUp, later, openPeers, outcomeOf, type Site, serve, serversOf } from '../../support/peers/admin-site.ts'
+
+type Write = (...given: unknown[]) => Promise<unknown>
+
+describe('W24: a change by an operator', function () {
+  this.timeout(60_000)
+  let peers: Peer[]
+  let zk: Client<string>
+  let site: Site
+  let undo: (() => void) | undefined
+  let path: string
+  let opened = 0
+  const run = (line: string) => vivarium(line.split(' '), { env: { VIVARIUM_SERVER: serversOf(peers) } })
+  const stored = async () => {
+    const { value, stat } = await zk.get(path, { fresh: true })
+    return [value, stat.version]
+  }
+
+  /** The next call of the method runs `instead`, and then loses its connection. */
+  function lose(prototype: object, method: string, instead: (write: Write) => unknown): void {
+    undo = replaceMethod(prototype as Record<string, Write>, method, real => {
+      return async function (this: unknown, ...given: unknown[]) {
+        undo!()
+        await instead(() => real.apply(this, given))
+        throw new ZooKeeperError('CONNECTION_LOSS', 'the member has stopped', { outcome: 'unknown' })
+      }
+    })
+  }
+
+  async function save(value: string): Promise<string> {
+    const { version, mzxid } = (await zk.get(path)).stat
+    return outcomeOf(await site.change('set', { path, version: `${version}`, mzxid: formatId(mzxid) }, value))
+  }
+
+  before(async () => {
+    peers = await openPeers(1, { clientPort: { port: 0, host: '127.0.0.1' } })
+    zk = await peers[0]!.client({ codec: text, service: 'orders' })
+    site = await serve(peers[0]!)
+  })
+  beforeEach(async () => {
+    path = `/config${opened++}`
+    await zk.create(path, '{"retries":2}')
+    await settings(zk, path, { defaults: { retries: 1 } })
+  })
+  afterEach(() => undo?.())
+  after(cleanUp)
+
+  const losses = { 'is lost': () => {}, 'has taken effect': (write: Write) => write() }
+  for (const [name, instead] of Object.entries(losses)) {
+    for (const flag of ['--check', '--wait'])
+      it(`is written once by set ${flag} if its write ${name}`, async () => {
+        lose(Client.prototype, 'set', instead)
+        expect((await run(`set ${path} {"retries":3} ${flag}`)).code).to.equal(0)
+        expect(await stored()).to.deep.equal(['{"retries":3}', 1])
+      })
+
+    it(`is written once by the page if its write ${name}`, async () => {
+      lose(Client.prototype, 'transact', instead)
+      expect(await save('{"retries":3}')).to.equal('200')
+      expect(await stored()).to.deep.equal(['{"retries":3}', 1])
+    })
+
+    it(`is confirmed by delete --wait if its write ${name}`, async () => {
+      lose(Client.prototype, 'delete', instead)
+      expect([(await run(`delete ${path} --wait`)).code, await zk.exists(path)]).to.deep.equal([0, undefined])
+    })
+
+    it(`is confirmed by settings unset with a revision if its write ${name}`, async () => {
+      const { revision } = await settings(zk, path, { defaults: { retries: 1 } })
+      lose(SettingsDraft.prototype, 'write', instead)
+      const { code, lines } = await run(`settings unset ${path} retries --revision ${revision}`)
+      expect([code, lines.join().includes('applied'), ...(await stored())]).to.deep.equal([0, true, '{}', 1])
+    })
+  }
+
+  it('overwrites no later change after a lost write, and stays in doubt', async () => {
+    const overtake = (write: Write) => write().then(() => zk.set(path, '{"retries":9}'))
+    lose(Client.prototype, 'set', overtake)
+    expect((await run(`set ${path} {"retries":3} --wait`)).stderr).to.include('the member has stopped')
+    lose(Client.prototype, 'transact', overtake)
+    expect(await save('{"retries":4}')).to.include('CONNECTION_LOSS')
+    expect(await stored()).to.deep.equal(['{"retries":9}', 4])
+  })
+
+  it('is repeated by sync --wait after a lost connection', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'vivarium-'))
+    later(() => rm(folder, { recursive: true }))
+    await writeFile(join(folder, 'retries.json'), '3')
+    const synced = await settings(zk, '/synced', { defaults: { retries: 1 } })
+    lose(TreeSide.prototype, 'read', () => {})
+    const { code, stderr } = await run(`sync ${folder} /synced --check --wait`)
+    expect([code, synced.value.retries], stderr).to.deep.equal([0, 3])
+  })
+
+  it('names a member that is left out on the page, although no other instance follows the znode', async () => {
+    const leftOut = [{ id: 'member 9', name: 'member 9', consumers: [], silence: 'it is cut off' }]
+    undo = replaceMethod(FleetConsumers.prototype, 'list', list => {
+      return async function (this: FleetConsumers, ...given: Parameters<FleetConsumers['list']>) {
+        return { ...(await list.apply(this, given))!, leftOut }
+      }
+    })
+    const answer = await site.change('create', { path: '/theirs' }, '{"size":2}')
+    expect(answer.text).to.match(/unconfirmed.*member 9 is left out/)
+  })
+})
