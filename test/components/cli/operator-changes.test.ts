@@ -97,8 +97,8 @@ describe('W24: a change by an operator', function () {
   it('is repeated by sync --wait after a lost connection', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'vivarium-'))
     later(() => rm(folder, { recursive: true }))
-    await writeFile(join(folder, 'retries.json'), '3')
-    const synced = await settings(zk, '/synced', { defaults: { retries: 1 } })
+    await writeFile(join(folder, 'app.json'), '{"retries":3}')
+    const synced = await settings(zk, '/synced/app.json', { defaults: { retries: 1 } })
     lose(TreeSide.prototype, 'read', () => {})
     const { code, stderr } = await run(`sync ${folder} /synced --check --wait`)
     expect([code, synced.value.retries], stderr).to.deep.equal([0, 3])

@@ -1,8 +1,10 @@
 /** A change of settings while a member of a fixed list is away. */
 import { expect } from 'chai'
 import * as z from 'zod'
+import { checkChange } from '../../../../lib/client/calls/change-check.ts'
 import { SettingsDraft } from '../../../../lib/client/settings/change/settings-draft.ts'
-import { type Settings, settings } from '../../../../lib/index.ts'
+import { StoppedMembers } from '../../../../lib/host/consumers/stopped-members.ts'
+import { raw, type Settings, settings } from '../../../../lib/index.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
 import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 import { loggerWith } from '../../../support/peers/loggers.ts'
@@ -106,6 +108,28 @@ describe('W24: a change while a member is away', () => {
       await ensemble.advance(3000)
     }
     await refused(config.change({ retries: 3 }, { skipUnanswered: 'yes' as never }), 'BAD_ARGUMENTS')
+  })
+
+  it('skips no instance if none has answered', async () => {
+    const zk = await ensemble.client(home, { codec: raw })
+    ensemble.pause(away)
+    const znodes = [{ path: '/theirs', data: Buffer.from('1'), fields: [''] }]
+    const options = { timeoutMs: 1000, signal: new AbortController().signal, skipUnanswered: true }
+    const { unanswered } = await ensemble.run(checkChange(zk, '/theirs', znodes, options))
+    expect(unanswered.join()).to.include(`member ${away}`)
+  })
+
+  it('names a member whose stop one member has seen, if another has lost a later link to it', async () => {
+    await ensemble.peers.get(away)!.close()
+    let first: StoppedMembers | undefined
+    undo = replaceMethod(StoppedMembers.prototype, 'report', report => {
+      return function (this: StoppedMembers) {
+        first ??= this
+        return { ...report.call(this), unlinked: [{ id: away, hasStopped: this === first }] }
+      }
+    })
+    await config.change({ retries: 3 })
+    expect(leftOut()).to.have.length(1)
   })
 
   it('is confirmed although the only instance that uses the key stops after the check', async () => {

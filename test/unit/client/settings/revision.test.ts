@@ -85,6 +85,13 @@ describe('W27: a change with a revision', () => {
     await refused(saved.change({ tls: { port: 10 } }, { revision }), 'BAD_VERSION')
   })
 
+  it('removes no newer value that a deeper znode overrides', async () => {
+    await withZnodes()
+    const { revision } = opened
+    await zk.set('/config', { retries: 7 })
+    await refused(saved.reset('retries', { revision }), 'BAD_VERSION')
+  })
+
   it('is written for a key without a znode, beside a new znode of another key', async () => {
     await withZnodes()
     const { revision } = opened

@@ -383,6 +383,27 @@ describe('one key of settings', () => {
       .and.not.include('hunter2')
   })
 
+  it('names no key inside a secret of a section, for a change or beside a variable', async () => {
+    const tokens = z.record(z.string(), z.number().transform(toMs)).optional()
+    const schema = z.object({
+      web: z.object({ port: z.number(), tokens }).prefault({ port: 1, tokens: { hunter2: 1 } }),
+    })
+    const options = { secrets: ['web.tokens'] }
+    const withVariable = () => open(schema, { ...options, env: 'APP', variables: { APP_WEB__PORT: '2' } })
+    const config = await open(schema, options)
+    const errors = [
+      await refused(config.change({ web: { port: 2 } }), 'INVALID_DATA'),
+      await refused(withVariable(), 'INVALID_DATA'),
+    ]
+    await config.change({ web: { port: 2 } }, { replace: 'web' })
+    await withVariable()
+    errors.push(await refused(config.reset('web'), 'INVALID_DATA'))
+    for (const { message, issues } of errors)
+      expect(JSON.stringify([message, issues]))
+        .to.include('web.tokens')
+        .and.not.include('hunter2')
+  })
+
   it('names no key of a secret that the schema renames', async () => {
     const tokens = z.record(z.string(), z.string()).default({ hunter2: 'x' })
     const schema = z.object({ tokens }).transform(all => ({ auth: all.tokens }))
