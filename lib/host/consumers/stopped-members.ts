@@ -7,6 +7,7 @@
 import { lockIdIn, processOf } from '../../core/session/session-password.ts'
 import type { PeerId, SessionId } from '../../model/ids.ts'
 import type { ConsumerList, UnlinkedMember } from '../../model/messages/consumers.ts'
+import type { Crash } from '../../model/messages/inspection.ts'
 import { encodeReportFrame } from '../../platform/transport/report-frame.ts'
 import type { Links } from '../links/links.ts'
 import type { SteppedCore } from '../stepped-core.ts'
@@ -15,6 +16,7 @@ interface StoppedMembersDependencies {
   readonly id: number
   readonly core: Pick<SteppedCore, 'replica' | 'status'>
   readonly links: () => Pick<Links, 'all' | 'neighbours'>
+  readonly crashes: { readonly unproven: readonly Crash[] }
 }
 
 export class StoppedMembers {
@@ -57,8 +59,8 @@ export class StoppedMembers {
     )
   }
 
-  report(): Pick<ConsumerList, 'unlinked' | 'abandoned'> {
-    const { core, links } = this.#dependencies
+  report(): Pick<ConsumerList, 'unlinked' | 'abandoned' | 'leftOut'> {
+    const { core, links, crashes } = this.#dependencies
     const { neighbours } = links()
     const unlinked = core.status.appliedList.members.flatMap(({ id }): UnlinkedMember[] => {
       const state = neighbours.stateOf(id)
@@ -69,7 +71,14 @@ export class StoppedMembers {
       return [{ id, hasStopped: isKnown ? hasStopped : undefined }]
     })
     const abandoned = [...this.#abandoned.values()].flat()
-    return { unlinked, abandoned: abandoned.filter(session => core.replica.sessions.has(session as SessionId)) }
+    const leftOut = crashes.unproven.map(({ id, address, service }) => ({
+      ...{ id: `former member ${id}`, name: `${address} (former member ${id})`, service, consumers: [] },
+      silence: 'it was removed while it was down, frozen or cut off',
+    }))
+    return {
+      ...{ unlinked, abandoned: abandoned.filter(session => core.replica.sessions.has(session as SessionId)) },
+      ...(leftOut.length > 0 && { leftOut }),
+    }
   }
 
   #hasStopped(member: PeerId): boolean {

@@ -21,6 +21,9 @@ import type { Neighbours } from '../links/neighbours.ts'
 
 const KEPT_MS = 86_400_000
 const CRASHES_MAX = 20
+/** Autopilot removes a member sooner than this after the end of its link only if it has a proof of its death. */
+const PROVEN_MS = 5000
+const UNPROVEN_KEPT_MS = 3_600_000
 
 type WatchedLink = Pick<Link, 'peer' | 'incarnation' | 'notice' | 'sendFrame'>
 type Status = Pick<PeerStatus, 'peer' | 'list' | 'serving' | 'confirming'>
@@ -46,6 +49,7 @@ export class CrashWatch {
   #recorded: readonly Crash[] = []
   /** What other members have told. It may repeat what this one has recorded. */
   #inherited: readonly Crash[] = []
+  #unproven: readonly Crash[] = []
   #status: Status | undefined
 
   constructor(
@@ -68,6 +72,11 @@ export class CrashWatch {
       isWitnessed && isVacant(id) ? crash : [],
     )
     return this.#withInherited([...this.#recorded, ...listed])
+  }
+
+  /** The members of the last hour that were removed for their silence, and have not returned. They may still run. */
+  get unproven(): readonly Crash[] {
+    return this.#unproven.filter(({ at }) => at > this.#clock.wall() - UNPROVEN_KEPT_MS)
   }
 
   linked(link: WatchedLink): void {
@@ -105,11 +114,17 @@ export class CrashWatch {
   statusChanged(status: Status): void {
     const before = this.#status
     this.#status = status
+    if (this.#unproven.length > 0)
+      this.#unproven = this.unproven.filter(
+        ({ address }) => !status.list.members.some(each => each.address === address),
+      )
     for (const [id, absence] of this.#absent) {
       if (!status.list.members.some(member => member.id === id)) {
         absence.isWitnessed ||= succeeds(status.list, before!.list) && votersOf(status.list).has(status.peer)
         this.#absent.delete(id)
         this.#record(absence)
+        if (absence.isWitnessed && this.#clock.wall() - absence.crash.at >= PROVEN_MS)
+          this.#unproven = [...this.#unproven, absence.crash].slice(-CRASHES_MAX)
       } else if (this.#neighbours().stateOf(id)?.needed === false) this.#absent.delete(id)
       else if (!status.confirming && !this.#linked.has(id)) absence.isWitnessed = status.serving
     }

@@ -149,6 +149,23 @@ export const stories = {
     await services.confirm(8)
     fleet.check(CALL_FAILS, !namesLeftOut(fleet) && 'no log names the member')
   },
+
+  async 'a member that is cut off until it is removed'({ fleet, services }) {
+    await fleet.begin(4)
+    const resting = services.rest(100_000)
+    await fleet.pass(1000)
+    fleet.cutOff(fleet.followers[0]!)
+    services.allowed = ['NOT_CHECKED', 'CONNECTION_LOSS', 'OPERATION_TIMEOUT', 'SESSION_EXPIRED']
+    await resting
+    await services.confirm(2)
+    fleet.check(CALL_FAILS, !namesLeftOut(fleet)?.includes('(former member') && 'no log names the former member')
+    fleet.heal()
+    await services.rest(40_000)
+    await fleet.settle(CALL_FAILS)
+    const since = fleet.warnings.length
+    await services.confirm(8)
+    fleet.check(CALL_FAILS, namesLeftOut(fleet, since))
+  },
 } satisfies Record<string, (scene: Scene) => Promise<void>>
 
 export const deployments = {

@@ -55,6 +55,21 @@ describe('the watch for crashes', () => {
     expect(crashed()).to.deep.equal([])
   })
 
+  it('W24: doubts for an hour that a member is dead if it is removed for its silence, unless it returns', () => {
+    const removedAfter = (ms: number) => {
+      const all = watching()
+      all.watch.unlinked(id)
+      all.facts.wall += ms
+      all.status(true, false)
+      return all
+    }
+    const [proven, silent, returned] = [removedAfter(900), removedAfter(60_000), removedAfter(60_000)]
+    returned.status(true, true)
+    expect([proven, silent, returned].map(({ watch }) => watch.unproven.length)).to.deep.equal([0, 1, 0])
+    silent.facts.wall += 3_600_000
+    expect(silent.watch.unproven).to.deep.equal([])
+  })
+
   it('counts a member that returns as another process, and not a link that returns', () => {
     const { watch, relink, crashed } = watching()
     watch.unlinked(id)
