@@ -219,6 +219,21 @@ describe('the controls of the admin page in a browser', function () {
     }
   })
 
+  it('names an instance that has not confirmed a change', async () => {
+    await zk.create('/pool', '{"size":1}')
+    const options = { defaults: { size: 1 } }
+    await using _using = await settings(zk, '/pool', options)
+    await using _overriding = await settings(zk, '/pool', { ...options, env: 'APP', variables: { APP_SIZE: '5' } })
+    await review('/pool', '{"size":2}')
+    await page.click('Save')
+    await page.shows('The change is made, but not every instance has confirmed it.')
+    await page.until(
+      "document.querySelector('[role=alertdialog]').textContent.includes('overrides size with APP_SIZE')",
+    )
+    await page.click('Close')
+    await page.shows('Edit')
+  })
+
   it('goes back to an earlier value of a znode whose deletion it has not seen yet', async () => {
     await zk.create('/unseen', 'one')
     await zk.set('/unseen', 'two')
