@@ -194,7 +194,7 @@ export interface InspectedWork extends Pick<InspectedQueue, 'waiting' | 'running
   readonly queues: number
   readonly schedules: number
   readonly problems: Rows<WorkProblem>
-  /** Apart from `problems`, since the page of release 0.14 fails on an unknown kind. Its members send none. */
+  /** Absent if there is none. Apart from `problems`, since the page of release 0.14 fails on an unknown kind. */
   readonly stuck?: Rows<StuckItem>
 }
 

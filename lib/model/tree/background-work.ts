@@ -142,6 +142,6 @@ export function summarizeWork(
     schedules: schedules.length,
     ...items,
     problems: firstOf(problems),
-    stuck: firstOf(stuck),
+    ...(stuck.length > 0 && { stuck: firstOf(stuck) }),
   }
 }

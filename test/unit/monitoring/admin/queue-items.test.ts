@@ -51,7 +51,7 @@ describe("the admin page's items", () => {
     await queue.take()
     expect(await values('running')).to.deep.equal(['old', 'new'])
     const stuckAfter = async (ms: number) =>
-      (await ensemble.run(workView({ ...reads, now: reads.now + ms }))).stuck!.rows.map(item => item.id)
+      (await ensemble.run(workView({ ...reads, now: reads.now + ms }))).stuck?.rows.map(item => item.id) ?? []
     expect([await stuckAfter(29 * MINUTE), await stuckAfter(31 * MINUTE)]).to.deep.equal([[], [id]])
   })
 })
