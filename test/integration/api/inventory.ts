@@ -115,6 +115,8 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
   const limiter = () => new recipes.RateLimiter(zk, path(), { limit: 1, windowMs: 1000 })
   const letter = { id: items[0]!.id }
   return {
+    // Like a recipe, it waits for something that another process has done.
+    'Client.reach': options => zk.reach('0xffffffffff', options),
     'FairLock.acquire': options => new recipes.Lock(zk, path()).acquire(options),
     'FairLock.tryAcquire': options => new recipes.ReadWriteLock(zk, path()).read.tryAcquire(options),
     'FairLock.run': options => new recipes.Lock(zk, path()).run(nothing, options),

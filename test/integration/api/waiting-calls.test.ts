@@ -13,7 +13,7 @@ import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls
 const MAP_READS = ['get', 'has', 'entries', 'keys', 'values', 'forEach']
 /** They wait for nothing but this process, or their argument is their duration. */
 const WITHOUT_LIMITS = [
-  ...['at', 'withCodec', 'chroot'].map(name => `Client.${name}`),
+  ...['at', 'withCodec', 'chroot', 'position'].map(name => `Client.${name}`),
   ...[
     ...MAP_READS,
     'znode',

@@ -16,7 +16,11 @@ interface Step {
 export const steps: readonly Step[] = []
 
 /** What the comparison of the declarations reports, although no program of the former manual notices it. */
-export const unnoticed: readonly string[] = []
+export const unnoticed: readonly string[] = [
+  // The manual shows no program that makes a `StartedClient` itself.
+  'StartedClient.position is required',
+  'StartedClient.reach is required',
+]
 
 /** Makes the edits in a checkout of the former release. Throws if a text is not there. */
 export function makeSteps(folder: string): void {

@@ -164,7 +164,7 @@ class Comparison {
     for (const [index, was] of were!.entries()) {
       // A new overload may come first. The parameters choose among them, as in a call.
       const same = are!.find(each => textOf(each) === textOf(was))
-      const is = same ?? are![index]
+      const is = same ?? are!.slice(index).find(each => needs(each) <= needs(was)) ?? are![index]
       if (is === undefined) this.breaks.add(`${path} has lost a signature`)
       if (is === undefined) continue
       if (maker === 'package' && needs(is) > needs(was)) this.breaks.add(`${path}() needs more arguments`)

@@ -75,6 +75,7 @@ describe('a recipe of the former release', function () {
     await begin('next', Schedule)
     for (let requests = 0; requests < 2; requests++) await schedule.trigger().then(() => ensemble.advance(1000))
     await stopOwn()
+    await ensemble.advance(1000)
     await stopOld()
     expect([runs, dues.size]).to.deep.equal([['own 1', 'old 2', 'old 1'], 2])
   })
