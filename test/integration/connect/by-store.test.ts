@@ -102,7 +102,7 @@ describe('a client of a store', function () {
   const failsWith = (why: RegExp, options: ConnectOptions<unknown> = {}, target?: Store) =>
     eventually(async () => {
       const { message } = await refused(client({ connectTimeoutMs: 200, ...options }, target), 'CONNECTION_LOSS')
-      expect(message).to.match(why)
+      expect(message, message).to.match(why)
     })
 
   it('A40: keeps its lease through a rollout, in which no call fails', async () => {
