@@ -22,7 +22,8 @@ const MALFORMED = JSON.stringify({
  * position in the header `vivarium-position`, which a `GroupDispatcher` sends, and then calls `next`.
  *
  * - It calls `next` at once if the request has no such header, or if the client has no leader. After a second of
- *   waiting it calls `next` too. A malformed header gets the status 400.
+ *   waiting it calls `next` too. A client of `connect()` has no leader after a second without a server.
+ * - A malformed header gets the status 400.
  * - Use it for routes between services. On a public route, any caller could cause a `sync` with a forged position.
  *
  * @param zk the client from which the routes read

@@ -104,10 +104,12 @@ export interface ClientReads<T> {
   position(): string
 
   /**
-   * Waits until the reads of this client have all that another client had at its `position()`. So do its live mirrors,
-   * shared values, maps, settings and flags. It sends no message if the client is there already, or if the peer in this
-   * process gets there within 50 ms. Otherwise the waiting calls share one `sync`. That also ends the wait for a
-   * position that is forged, or from another ensemble.
+   * Waits until the reads of this client have all that another client had at its `position()`. So do its mirrors,
+   * shared values, maps, settings and flags, if they are live or catch up after a reconnect.
+   *
+   * It sends no message if the client is there already, or if the peer in this process gets there within 50 ms.
+   * Otherwise the waiting calls share one `sync`. That also ends the wait for a position that is forged, or from
+   * another ensemble.
    *
    * Rejects with BAD_ARGUMENTS if the text is no position, and with OPERATION_TIMEOUT after `timeout`.
    *

@@ -24,8 +24,8 @@ export interface GatedFeed {
   /** Returns a predicate that is true once the receiver has every change that the feed has noticed so far. */
   mark(): () => boolean
   /**
-   * As `mark` for a live mirror that is behind, and otherwise undefined. A mirror that is not live goes live only with
-   * every change that the feed has noticed so far.
+   * As `mark` for a mirror that is behind, if it is live or catches up after a reconnect. The predicate outlasts a lost
+   * connection. Any other mirror gives undefined, and goes live only with every change that the feed has noticed so far.
    */
   markMirror?(): (() => boolean) | undefined
   suspended(lost: boolean): void
@@ -111,7 +111,7 @@ export class FeedGate {
     this.onAdvance?.()
   }
 
-  /** Returns a predicate that is true once each live mirror has all that the replies so far reflect. */
+  /** Returns a predicate that is true once each mirror of `markMirror` has all that the replies so far reflect. */
   markMirrors(): () => boolean {
     const marks: (() => boolean)[] = []
     for (const feed of this.feeds) {

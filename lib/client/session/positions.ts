@@ -1,7 +1,8 @@
 /**
  * How far a client is in the log, and its waits for the position of another client (C33).
  *
- * - A position is reached when the client's reads and all its live mirrors have it.
+ * - A position is reached when the client's reads have it, and all its mirrors that are live or catching up.
+ * - A client of `connect()` that moves to another server keeps its leader for a second. Each deploy makes it move.
  * - Beside a peer, a wait costs no message: the peer reports its progress. A `sync` follows only after 50 ms.
  * - At most one `sync` is in flight. It ends each wait that began before it, because the zxid may be lost or forged.
  * - A received position never raises `lastZxidSeen`, so a forged one cannot keep the client from attaching.
@@ -19,7 +20,7 @@ export type Reach = 'reached' | 'no-leader' | 'late'
 
 /** The parts of session.ts that are needed here. */
 interface Session {
-  readonly channel: Pick<Channel, 'clock' | 'nextProgress'>
+  readonly channel: Pick<Channel, 'clock' | 'nextProgress' | 'isTakingOver'>
   readonly gate: Pick<FeedGate, 'early' | 'markMirrors'>
   readonly lastZxidSeen: Zxid
   readonly attached: boolean
@@ -45,6 +46,7 @@ const TICK_MS = 25
 const SYNC_TICKS = 50 / TICK_MS
 export const LATE_MS = 1000
 const LATE_TICKS = LATE_MS / TICK_MS
+const NEVER = Number.NEGATIVE_INFINITY
 const UNKNOWN: ReplicaProgress = { zxid: ZERO, hasLeader: true }
 
 export class Positions {
@@ -61,12 +63,16 @@ export class Positions {
   #former = ZERO
   /** The last report of the peer, or else the zxid of the last `sync`. */
   #progress = UNKNOWN
+  /** The mirrors have the state of a former replica or process. They have this replica's before its first reply. */
+  #hasFormerState = false
   #poll: Promise<ReplicaProgress> | undefined
   #syncsSent = 0
   #lastSyncAnswered = 0
   #isSyncing = false
   /** A wait has ended without its position, and no `sync` has followed. */
   #owesSync = false
+  /** When a remote client has lost its server. Undefined while it has one, and NEVER if it is not just moving. */
+  #movingSince: number | undefined = NEVER
   #ticks = 0
   #cancelTick: (() => void) | undefined
 
@@ -119,6 +125,10 @@ export class Positions {
 
   /** Call it when the state of the session has changed, and when a mirror has advanced. */
   readonly review = (): void => {
+    const { current, channel } = this.#session
+    if (current) this.#movingSince = undefined
+    // A server that has been late before the end of the connection has probably lost its leader.
+    else this.#movingSince ??= this.#overdue === undefined ? channel.clock.now() : NEVER
     if (this.#waiters.size === 0) return
     const [hasLeader, hasEnded] = [this.#hasLeader, this.#session.end !== undefined]
     let marks: (() => boolean) | undefined
@@ -144,18 +154,25 @@ export class Positions {
   replaced(): void {
     this.#former = this.own
     this.#seen = ZERO
+    this.#hasFormerState = true
     this.#progress = { zxid: ZERO, hasLeader: false }
     this.#poll = undefined
     this.#goOn()
   }
 
   get #hasLeader(): boolean {
-    return (this.#isRemote ? this.#session.current : this.#progress.hasLeader) && this.#session.end === undefined
+    const { current, channel, end } = this.#session
+    if (end !== undefined) return false
+    if (!this.#isRemote) return this.#progress.hasLeader
+    return current || this.#movingSince === undefined || channel.clock.now() - this.#movingSince < LATE_MS
   }
 
   /** Whether later reads have this position. A peer serves its mirrors before it replies or reports. */
   #isApplied(zxid: Zxid): boolean {
-    return !isAfter(zxid, this.#session.lastZxidSeen) || !isAfter(zxid, this.#progress.zxid)
+    const { lastZxidSeen, channel } = this.#session
+    if (!isAfter(zxid, lastZxidSeen)) return true
+    this.#hasFormerState ||= channel.isTakingOver === true
+    return !isAfter(zxid, this.#progress.zxid) && !(this.#hasFormerState && sameZxid(lastZxidSeen, ZERO))
   }
 
   #areMirrorsCurrent(): boolean {
@@ -204,6 +221,10 @@ export class Positions {
     this.review()
     const oldest = this.#waiters.values().find(({ isUnlimited }) => !isUnlimited)
     if (oldest === undefined || oldest === this.#overdue || this.#ticks - oldest.since < LATE_TICKS) return
+    if (this.#isRemote && !this.#session.current) {
+      this.#movingSince = NEVER
+      return this.review()
+    }
     const { done } = oldest
     this.#overdue = oldest
     oldest.done = undefined

@@ -50,6 +50,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   /** A state that reflects fewer events of `#cuts` is stale. */
   #liveFrom = 0
   #isStale = false
+  /** The receiver's state may lack what replies reflect, until the whole subtree has been read again. */
+  #isCatchingUp = false
   /** Of the state that the receiver has. */
   #epoch: number | undefined
   /** A restore may have lost writes since that state. */
@@ -74,6 +76,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
 
   stop(): void {
     this.#session.gate.feeds.delete(this)
+    this.#isCatchingUp = false
     this.#pause()
     this.#stopListening()
     this.#unwatch()
@@ -100,9 +103,11 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
 
   markMirror(): (() => boolean) | undefined {
     const cuts = this.#cuts
-    if (cuts === undefined || this.#delivered >= cuts.events || this.#options.presentOnly !== true) return undefined
-    if (this.#znodes !== undefined && !this.#isStale) return this.mark()
-    this.#liveFrom = cuts.events
+    if (this.#options.presentOnly !== true || !(this.#isCatchingUp || this.#isBehind)) return undefined
+    const events = cuts?.events ?? 0
+    if (this.#isCatchingUp || (this.#znodes !== undefined && !this.#isStale))
+      return () => !this.#isCatchingUp && (this.#cuts !== cuts || !cuts || this.#delivered >= events)
+    this.#liveFrom = events
     return undefined
   }
 
@@ -110,6 +115,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   event(): void {}
 
   resumed(): void {
+    this.#isCatchingUp = this.#znodes !== undefined
     this.#pause()
     const cuts: SubtreeCuts = new SubtreeCuts({
       read: (request, answered) => this.#read(cuts, request, answered),
@@ -128,13 +134,20 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   }
 
   suspended(lost: boolean): void {
-    if (lost) this.#pause()
+    if (lost) {
+      this.#isCatchingUp ||= this.#znodes !== undefined && this.#isBehind
+      this.#pause()
+    }
     this.#stale(true)
   }
 
   ended(error: ZooKeeperError | undefined): void {
     this.stop()
     this.#receiver.ended(error)
+  }
+
+  get #isBehind(): boolean {
+    return this.#cuts !== undefined && this.#delivered < this.#cuts.events
   }
 
   #pause(): void {
@@ -203,6 +216,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   #failed(code: ErrorCode): void {
     if (!isTransient(code) && !isFinal(code) && code !== 'NOT_READ_ONLY')
       return this.ended(new ZooKeeperError(code, `reading the subtree ${this.#root}`))
+    // A server may go on refusing. Only the next session is sure to help.
+    if (!isFinal(code)) this.#isCatchingUp = false
     this.#pause()
     this.#retry.schedule(() => {
       if (this.#session.attached) this.resumed()
@@ -218,6 +233,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#znodes ??= new Map()
     const changes = apply(this.#znodes, read, this.#delivered === NOTHING_DELIVERED)
     this.#delivered = events
+    this.#isCatchingUp = false
     this.#retry.succeeded()
     const isStale = !isExact || !this.#session.current || events < this.#liveFrom
     if (isStale) this.#stale(true)

@@ -76,6 +76,8 @@ for (const way of ['in process', 'thread', 'wire'] satisfies Way[])
       const heard = await bench.listen(behind)
       await bench.lag()
       await ensemble.until(() => behind.tokens.state === 'stale')
+      // Until then, a client of connect() may only be moving to another server.
+      if (way === 'wire') await ensemble.advance(1000)
       await ahead.bus.publish('news', 'cut off')
       await ensemble.advance(20)
       expect(heard).to.deep.equal(['cut off false'])
@@ -291,7 +293,7 @@ describe('a client of connect()', () => {
     await bench.lag()
     cut.add(ahead.id)
     for (const socket of machine.sockets) socket.fail('ECONNRESET', 0)
-    await ensemble.advance(10)
+    await ensemble.advance(1010)
     let hasPassed = false
     positionHandler(zk)({ headers: { 'vivarium-position': ahead.zk.position() } }, undefined as never, () => {
       hasPassed = true

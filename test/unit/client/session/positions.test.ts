@@ -44,14 +44,32 @@ describe('the position of a client', () => {
 
 describe('a wait for a position', () => {
   it('C33: is not ended by a report of a replica that has been replaced', async () => {
-    const { positions, polls, wait, replace } = open('beside a peer')
+    const { session, positions, polls, wait, replace } = open('beside a peer')
     wait(zxid(5, 2))()
     replace()
     polls[0]!({ zxid: zxid(5, 9), hasLeader: true })
     polls[1]!({ zxid: zxid(2, 1), hasLeader: true })
     await settled()
+    session.lastZxidSeen = zxid(2, 1)
     expect(positions.check(zxid(2, 2))).to.equal(undefined)
   })
+
+  for (const former of ['replica', 'process'])
+    it(`C33: is ended only by a reply, while the mirrors have the state of a former ${former}`, async () => {
+      const { session, positions, polls, ends, wait, replace } = open('beside a peer')
+      Object.assign(session.channel, { isTakingOver: former === 'process' })
+      session.lastZxidSeen = ZERO
+      if (former === 'replica') replace()
+      wait(zxid(5, 2))
+      polls[0]!({ zxid: zxid(5, 2), hasLeader: true })
+      await settled()
+      Object.assign(session.channel, { isTakingOver: false })
+      positions.review()
+      expect(ends).to.deep.equal([])
+      session.lastZxidSeen = zxid(5, 1)
+      positions.review()
+      expect(ends).to.deep.equal(['reached'])
+    })
 
   it('C33: is not ended by a sync that was sent before it began', () => {
     const { syncs, ends, wait, answerSync } = open('over connect()')
