@@ -49,6 +49,24 @@ export type BusAnswer<Types extends BusTypes, Service> = Types['services'][Servi
   ? Awaited<Answer>
   : never
 
+/** What `publish` of a `TypedBus` takes. For a union of subjects, it must fit each of them. */
+export type BusValueToSend<Types extends BusTypes, Subject> = (
+  Subject extends unknown
+    ? (value: BusValue<Types, Subject>) => void
+    : never
+) extends (value: infer All) => void
+  ? All
+  : never
+
+/** What `request` of a `TypedBus` takes. For a union of services, it must fit each of them. */
+export type BusRequestToSend<Types extends BusTypes, Service> = (
+  Service extends unknown
+    ? (request: BusRequest<Types, Service>) => void
+    : never
+) extends (request: infer All) => void
+  ? All
+  : never
+
 /**
  * A `Bus` on which a wrong name or value does not compile.
  *
@@ -60,7 +78,7 @@ export interface TypedBus<Types extends BusTypes> extends AsyncDisposable {
   /** The path that it was given. */
   readonly path: string
   /** See `Bus.publish`. @example await bus.publish('products', 'sku-17') */
-  publish<Subject extends BusSubject<Types>>(subject: Subject, value: BusValue<Types, Subject>): Promise<void>
+  publish<Subject extends BusSubject<Types>>(subject: Subject, value: BusValueToSend<Types, Subject>): Promise<void>
   /** See `Bus.messages$`. @example bus.messages$('products').subscribe(record => console.log(record)) */
   messages$<Subject extends BusSubject<Types>>(subject: Subject): Observable<BusRecord<BusValue<Types, Subject>>>
   /** See `Bus.subscribers`. @example const isOnline = bus.subscribers(`user:${id}`) > 0 */
@@ -82,7 +100,7 @@ export interface TypedBus<Types extends BusTypes> extends AsyncDisposable {
   request<Service extends BusServiceName<Types>>(
     service: Service,
     key: string,
-    request: BusRequest<Types, Service>,
+    request: BusRequestToSend<Types, Service>,
     options?: WaitOptions,
   ): Promise<BusAnswer<Types, Service>>
   /** See `Bus.close`. @example await bus.close({ timeout: 5_000 }) */

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { of } from 'rxjs'
 import { type Client, type Codec, json } from '../../../../lib/index.ts'
-import { Bus, type TypedBus } from '../../../../lib/recipes/index.ts'
+import { Bus, type BusSubject, type BusValueToSend, type TypedBus } from '../../../../lib/recipes/index.ts'
 import { openEnsemble } from '../../../../lib/testing/index.ts'
 
 interface Shop {
@@ -36,8 +36,24 @@ async function wrongCalls(bus: TypedBus<Shop>, zk: Started): Promise<void> {
   await bus.serve('orders', () => undefined)
   // @ts-expect-error this bus has no subjects
   await (await Bus.open<Pick<Shop, 'services'>>(zk, '/bus')).publish('products', 'sku-17')
+  const subject = 'products' as 'products' | 'user:1'
+  // @ts-expect-error it fits only one of the subjects
+  await bus.publish(subject, 'sku-17')
+  // @ts-expect-error it fits only one of the services
+  await bus.request('log' as 'log' | 'orders', 'ada', 3)
+  await bus.publish('user:1' as 'user:1' | 'user:2', { unread: 3 })
+  await (await Bus.open<{ subjects: { either: boolean | string } }>(zk, '/bus')).publish('either', true)
   const annotated: TypedBus<Shop> = await Bus.open(zk, '/bus')
   void annotated
+}
+
+/** A function that passes its subject on needs no cast. */
+function forward<Subject extends BusSubject<Shop>>(
+  bus: TypedBus<Shop>,
+  to: Subject,
+  value: BusValueToSend<Shop, Subject>,
+) {
+  return bus.publish(to, value)
 }
 
 /** A type for all values works as it did in 0.14. */
@@ -57,7 +73,7 @@ async function oneType<T>(zk: Client<T>, started: Started, value: T): Promise<un
   return [text, annotated, record, object]
 }
 
-void [wrongCalls, oneType]
+void [wrongCalls, forward, oneType]
 
 describe('a bus with a type for each subject and service', () => {
   it('is the same bus at run time', async () => {
