@@ -25,7 +25,7 @@ export interface GatedFeed {
   mark(): () => boolean
   /**
    * As `mark` for a mirror that is behind, if it is live or catches up after a reconnect. The predicate outlasts a lost
-   * connection. Any other mirror gives undefined, and goes live only with every change that the feed has noticed so far.
+   * connection. Any other mirror gives undefined, and goes live only with every change noticed so far.
    */
   markMirror?(): (() => boolean) | undefined
   suspended(lost: boolean): void
