@@ -12,7 +12,7 @@ const shared = {
     4: 'another client has changed the znode meanwhile, or since --revision',
     65: 'the znode has no JSON object',
   },
-  hints: { BAD_VERSION: 'Run the command again' },
+  hints: { BAD_VERSION: 'settings get prints the present values and their revision' },
 } as const
 
 export const settingsGet = command({
