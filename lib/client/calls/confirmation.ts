@@ -56,6 +56,8 @@ type Objections = Pick<Confirmation, 'problems' | 'warnings'>
 export interface AwaitOptions {
   readonly timeoutMs: number
   readonly signal: AbortSignal
+  /** Once only silent instances are awaited, `timeoutMs` counts from this earlier time of the clock. */
+  readonly silentSince?: number | undefined
   /** Gets the instances that have not answered so far. */
   readonly onRound?: ((awaited: readonly Instance[]) => void) | undefined
 }
@@ -92,7 +94,7 @@ export async function awaitAnswers(
   zk: Client,
   round: () => Promise<ConsumerList>,
   follows: (consumer: ConsumerState) => boolean,
-  { timeoutMs, signal, onRound }: AwaitOptions,
+  { timeoutMs, signal, silentSince, onRound }: AwaitOptions,
 ): Promise<Answers> {
   const { clock } = internalsOf(zk)
   const deadline = clock.now() + timeoutMs
@@ -110,8 +112,9 @@ export async function awaitAnswers(
     for (const [id, instance] of open) awaited.set(id, { instance, since, ...awaited.get(id), until: clock.now() })
     for (const id of [...list.uninvolved, ...list.instances.map(({ id }) => id)]) if (!open.has(id)) awaited.delete(id)
     for (const each of instances) if (!open.has(each.id)) answered.set(each.id, each)
+    const areSilent = silentSince !== undefined && open.values().every(({ silence }) => silence !== undefined)
     // A silent member prolongs a round, and the answers of the others are from its start.
-    if (open.size > 0 && since < deadline) continue
+    if (open.size > 0 && since < (areSilent ? silentSince + timeoutMs : deadline)) continue
     const dropped = [...awaited.values()]
       .filter(({ instance, since, until }) => !open.has(instance.id) && until - since >= LEAVE_MS)
       .map(({ instance }) => ({ ...instance, silence: 'it did not answer until its session ended' }))
@@ -142,19 +145,27 @@ export function linesOf(instances: readonly Instance[], notesOf: (instance: Inst
   const notes = instances.flatMap(instance => [...new Set(notesOf(instance))].map(note => ({ instance, note })))
   return Array.from(
     Map.groupBy(notes, each => each.note),
-    ([note, all]) => `${subjectOfAll(all.map(each => each.instance))} ${note}`,
+    ([note, all]) => {
+      const subjects = subjectsOf(all.map(each => each.instance))
+      if (subjects.length === 1) return `${subjects[0]} ${note}`
+      return `${subjects.slice(0, -1).join(', ')} and ${subjects.at(-1)} ${inPlural(note)}`
+    },
   )
 }
 
-/** Such as `orders at web-1, web-2`, or `each of gateway at web-1 and orders at web-2`. */
-function subjectOfAll(instances: readonly Instance[]): string {
+function inPlural(note: string): string {
+  return note.replace(/^(refuse|override)s /, '$1 ').replace(/^did not answer: it /, 'did not answer: each ')
+}
+
+/** One for each service, such as `orders at web-1, web-2`. */
+function subjectsOf(instances: readonly Instance[]): string[] {
   const distinct = [...new Map(instances.map(each => [subjectOf(each), each])).values()]
   const subjects = [...Map.groupBy(distinct.slice(0, NAMES_SHOWN), each => each.service)].flatMap(([service, all]) => {
     const names = all.map(({ name }) => name)
     return service === undefined ? names : `${service} at ${names.join(', ')}`
   })
   if (distinct.length > NAMES_SHOWN) subjects.push(`${distinct.length - NAMES_SHOWN} more`)
-  return subjects.length === 1 ? subjects[0]! : `each of ${subjects.join(' and ')}`
+  return subjects
 }
 
 export function isAwaited({ silence, consumers }: Instance): boolean {

@@ -17,6 +17,8 @@ export interface Sources extends Naming {
 
 interface Merged {
   readonly given: MergedSources
+  /** The input without the variables. Undefined if no variable can drop a default of the schema. */
+  readonly stored: unknown
   /** Of the znodes that cannot be decoded. */
   readonly errors: readonly SchemaIssue[]
   /** The variables whose settings the schema does not ask for. */
@@ -38,7 +40,7 @@ export function mergeSources(tree: MirrorSnapshot<Content>, sources: Sources): M
   const placed = putEnvironment(given, variables, schema)
   const merge = () => mergeSources(tree, sources).given
   return {
-    ...{ given, errors, unasked: placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name) },
+    ...{ given, stored, errors, unasked: placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name) },
     completed: () => (mayDrop ? keepDefaults(given, placed, { schema, merge, stored }) : []),
   }
 }

@@ -8,6 +8,7 @@ import type { Candidate } from '../mirror/candidate.ts'
 import type { MirrorAnswer } from '../session/client-internals.ts'
 import { isPlainObject, isSameValue } from '../values/frozen.ts'
 import { mergeSources, type Sources } from './all-sources.ts'
+import { emptiedSections } from './change/emptied-sections.ts'
 import { DeclaredKeys } from './declared-keys.ts'
 import {
   lostDefaults,
@@ -57,12 +58,15 @@ export function answerOf(candidate: Candidate<Content>, inUse: InUse, sources: S
     }
     return { findings: [], types: typesOf(texts, { schema, settings: inUse.value, merge, defaults }) }
   }
-  const { given, errors, completed } = mergeSources(tree, sources)
+  const { given, stored, errors, completed } = mergeSources(tree, sources)
   if (errors.length > 0) return { findings: refusedZnodes(errors, secrets) }
   const lost = completed()
   const result = validateMerged(given, schema)
   if (lost.length > 0) return { findings: lostDefaults(lost, secrets) }
-  if (result.issues !== undefined) return { findings: refusals(secrets.hide(result.issues, given), given, sources) }
+  const input = given.object()
+  const emptied = emptiedSections(stored ?? input, input, inUse, sources)
+  if (result.issues !== undefined)
+    return { findings: [...refusals(secrets.hide(result.issues, given), given, sources), ...emptied] }
   const mistyped = defaults ? mistypedLists(defaults, given, inUse.given) : []
   if (mistyped.length > 0) return { findings: refusals(mistyped, given, sources) }
   const drops = refusedDrops(droppedByChange(schema, inUse, given, result.value), sources)
@@ -70,7 +74,7 @@ export function answerOf(candidate: Candidate<Content>, inUse: InUse, sources: S
   const known = new Set(inUse.given.parts().map(([names]) => names.join('.')))
   const unused = unusedKeys(result.value, given, sources, inUse)
   unused.sort((a, b) => Number(known.has(a.name)) - Number(known.has(b.name)))
-  return { findings: [...drops, ...overrides(given, sources), ...unused] }
+  return { findings: [...drops, ...emptied, ...overrides(given, sources), ...unused] }
 }
 
 /** Undefined if the schema shows none. A secret is one key. */

@@ -188,11 +188,10 @@ describe('W18: a change that the instances check', function () {
       whole.snapshot$.subscribe(each => seen.push(each))
     }
     seen.length = 0
-    const refused =
-      /^refused: each of \w+ at .* and \w+ at .* refuses pin: does not fit the schema\nnothing was written$/
+    const refused = /^refused: \w+ at .* and \w+ at .* refuse pin: does not fit the schema\nnothing was written$/
     await run('settings set /config pin=hunter2 --force', 1, refused)
     await run('set /config {"pin":"hunter2"} --check', 1, refused)
-    await run('settings unset /config pin', 1, /refuses pin/)
+    await run('settings unset /config pin', 1, /refuses? pin/)
     await run('settings set /config pin=hunt --dry-run', 0, /no instance refuses the change \(2 asked\)/)
     expect([await stored(), seen]).to.deep.equal(['{"pin":"1"}', []])
     expect(logged.join()).not.to.match(/hunt|vivarium-peer|not valid/)
@@ -373,6 +372,14 @@ describe('W18: a change that the instances check', function () {
     await run('settings set /config ms=5', 1, /no instance uses ms .*The instances read seconds/s)
     await run('set /config {"ms":5} --upsert --wait', 1, /not confirmed: no instance uses ms/)
     await run('settings unset /config ms seconds')
+  })
+
+  it('W25: unsets the last key of a section together with the section', async () => {
+    const tls = z.object({ verify: z.boolean().default(false) }).default({ verify: true })
+    const own = await settings(orders, '/config', { schema: z.object({ tls }) })
+    await run('settings set /config tls.verify=false')
+    await run('settings unset /config tls.verify')
+    expect([own.value, await stored()]).to.deep.equal([{ tls: { verify: true } }, '{}'])
   })
 
   it('W27: writes nothing after a change since the revision that it has printed', async () => {

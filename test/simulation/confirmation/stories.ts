@@ -109,7 +109,7 @@ export const stories = {
     const worker = await outside.open({ service: 'worker', sessionTimeoutMs: 4000 })
     await operator.follow(worker)
     await operator.followStrictly(worker)
-    await operator.expect(/worker at .* refuses limit/, 'many')
+    await operator.expect(/worker at .* refuses? limit/, 'many')
     await operator.expect(/^$/, 2)
     outside.process.pause()
     await operator.check('many', 500)

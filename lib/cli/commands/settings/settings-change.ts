@@ -4,7 +4,14 @@ import { type CheckedChange, whyUnanswered } from '../../../client/calls/change-
 import { isAwaited } from '../../../client/calls/confirmation.ts'
 import { except } from '../../../client/session/reply-error.ts'
 import { type Edit, KeyChange } from '../../../client/settings/change/key-change.ts'
-import { type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from '../../../client/settings/change/key-edits.ts'
+import {
+  checkRemoval,
+  type Key,
+  keyOf,
+  refuseOverlaps,
+  suggestions,
+  unknownKeys,
+} from '../../../client/settings/change/key-edits.ts'
 import { SettingsDraft, type Valued } from '../../../client/settings/change/settings-draft.ts'
 import { bareBoolean, jsonReading, readingLike, readingsOf, typeNameOf } from '../../../client/settings/readings.ts'
 import { parseRevision } from '../../../client/settings/revision.ts'
@@ -96,7 +103,8 @@ export async function unsetKeys(call: KeyCall): Promise<number> {
     const check = async (): Promise<CheckedChange> => {
       call.out.notes(absent.map(({ key }) => `${path} has no key ${key}`))
       const unknown = await unknownKeys(draft, absent)
-      const checked = draft.hasChanges ? await askInstances(call, draft.zk, path, draft.znodes) : NOT_ASKED
+      const ask = () => askInstances(call, draft.zk, path, draft.znodes)
+      const checked = draft.hasChanges ? await checkRemoval(draft, keys, ask) : NOT_ASKED
       return { ...checked, unused: [...checked.unused, ...unknown] }
     }
     return { edit: target => target.unset(keys), check }

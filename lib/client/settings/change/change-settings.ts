@@ -24,7 +24,7 @@ import { DEPTH_MAX, MergedSources, valueAt } from '../merged-sources.ts'
 import { parseRevision } from '../revision.ts'
 import { isGiven } from '../section-defaults.ts'
 import { type Edit, KeyChange } from './key-change.ts'
-import { type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from './key-edits.ts'
+import { checkRemoval, type Key, keyOf, refuseOverlaps, suggestions, unknownKeys } from './key-edits.ts'
 import { SettingsDraft } from './settings-draft.ts'
 
 export interface ChangeTarget {
@@ -40,6 +40,7 @@ interface Request {
   readonly advice?: readonly string[]
   /** The names are those of an object, so a dot never joins two of them. */
   readonly isExact: boolean
+  readonly isRemoval?: true
   readonly edit: Edit
   /** For the first edit of an attempt. Resolves with the keys that have no effect, as lines. */
   readonly prepare: (draft: SettingsDraft) => Promise<string[]>
@@ -101,7 +102,7 @@ export function resetSettings(target: ChangeTarget, given: unknown, options: Res
     const absent = (await draft.unset(keys)).filter(key => !isOwn(key))
     return unknownKeys(draft, absent)
   }
-  return perform(target, { keys, isExact: false, edit: draft => draft.unset(keys), prepare }, options)
+  return perform(target, { keys, isExact: false, isRemoval: true, edit: draft => draft.unset(keys), prepare }, options)
 }
 
 function keysIn(given: unknown, refusal: string): Key[] {
@@ -153,13 +154,17 @@ async function perform({ sources }: ChangeTarget, request: Request, options: Res
   try {
     await awaitAtMost(clock, { signal }, former, () => signal.throwIfAborted())
     await change.write(async draft => {
+      // The list waits a second for a frozen member already.
+      const silentSince = skipUnanswered ? clock.now() : undefined
       // The list needs the command's rights, so it also refuses a call that changes nothing.
       const [unknown, present] = await Promise.all([request.prepare(draft), listConsumers(zk, path, { signal })])
       return async () => {
         requireCheckable(draft.znodes)
         const replaced = request.replaced?.map(({ key }) => key)
-        const asking = { ...waiting(CHECK_MS), present, replaced, skipUnanswered }
-        const checked = draft.znodes.length === 0 ? undefined : await checkChange(zk, path, draft.znodes, asking)
+        const asking = { ...waiting(CHECK_MS), present, replaced, skipUnanswered, silentSince }
+        const ask = () => checkChange(zk, path, draft.znodes, asking)
+        const check = request.isRemoval ? () => checkRemoval(draft, request.keys, ask) : ask
+        const checked = draft.znodes.length === 0 ? undefined : await check()
         awaited = []
         await requirePassed(draft, request, checked, unknown)
         for (const warning of checked?.warnings ?? []) warnings.add(warning)

@@ -1,11 +1,12 @@
 /** The keys of a change of settings, and which of them the instances know. */
 import type { ConsumerState } from '../../../model/messages/consumers.ts'
 import { nearest } from '../../../platform/nearest.ts'
-import { fullKey } from '../../calls/change-check.ts'
+import { type CheckedChange, fullKey } from '../../calls/change-check.ts'
 import { acrossConnections, listWithKeys, serverPathOf } from '../../calls/consumer-list.ts'
 import { except } from '../../session/reply-error.ts'
 import { badArguments } from '../../values/client-options.ts'
 import { DEPTH_MAX } from '../merged-sources.ts'
+import { SECRET_NAME } from './emptied-sections.ts'
 import type { SettingsDraft } from './settings-draft.ts'
 
 export interface Key {
@@ -31,6 +32,40 @@ export function refuseOverlaps(keys: readonly Key[]): void {
   const sorted = keys.map(({ key }) => `${key}.`).sort()
   const outer = sorted.find((key, index) => sorted[index + 1]?.startsWith(key))
   if (outer !== undefined) throw badArguments(`${outer.slice(0, -1)} is given twice, or together with a key inside it`)
+}
+
+/**
+ * Checks a draft that removes `keys`. If that leaves a `{}` which hides a default of a schema, the draft removes
+ * it too, unless an instance refuses that.
+ * @param check asks the instances about the draft as it is then
+ */
+export async function checkRemoval(
+  draft: SettingsDraft,
+  keys: readonly Key[],
+  check: () => Promise<CheckedChange>,
+): Promise<CheckedChange> {
+  const first = await check()
+  const emptied = first.instances
+    .flatMap(({ consumers }) => consumers)
+    .flatMap(({ path, findings }) =>
+      findings.flatMap(({ kind, name }) => (kind === 'emptied' && name ? fullKey(path, name) : [])),
+    )
+  const root = serverPathOf(draft.zk, draft.path)
+  const sections = keys
+    .flatMap(({ names }) => names.map((_, depth) => names.slice(0, depth)))
+    .filter(names => emptied.some(outer => liesIn(fullKey(root, names.join('.')), outer)))
+  if (sections.length === 0) return first
+  const undo = await draft.removeEmpty(sections.sort((a, b) => b.length - a.length))
+  const second = await check()
+  if (second.refusals.length === 0) return second
+  undo()
+  return first
+}
+
+/** Takes both as `fullKey` gives them. */
+function liesIn(key: string, section: string): boolean {
+  const [inner, outer] = [key.split('.').slice(0, -1), section.split('.').slice(0, -1)]
+  return outer.length <= inner.length && outer.every((name, depth) => name === SECRET_NAME || name === inner[depth])
 }
 
 /** For keys that the tree lacks: a repeated removal succeeds, and a mistyped one does not. */

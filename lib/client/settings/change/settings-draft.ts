@@ -175,6 +175,23 @@ export class SettingsDraft {
     return keys.filter((_, index) => found[index]!.length === 0)
   }
 
+  /**
+   * Removes these sections where they are `{}`, in the given order. A znode only loses its data, and so keeps its ACL.
+   * Resolves with a function that undoes it.
+   */
+  async removeEmpty(sections: readonly (readonly string[])[]): Promise<() => void> {
+    const before = [...this.#texts]
+    for (const { znode, field } of (await Promise.all(sections.map(names => this.#placesOf(names)))).flat()) {
+      const text = this.#texts.has(znode) ? this.#texts.get(znode) : znode.before
+      if (!text || !isEmpty(valueAt(jsonReading(text.trimStart()), field))) continue
+      this.#texts.set(znode, field.length === 0 ? '' : withoutFields(text, [field]))
+    }
+    return () => {
+      this.#texts.clear()
+      for (const [znode, text] of before) this.#texts.set(znode, text)
+    }
+  }
+
   /** In one transaction. Rejects with BAD_VERSION if a znode or its list of children has changed since it was read. */
   async write(): Promise<void> {
     if (!this.hasChanges) return

@@ -103,11 +103,20 @@ describe('W24: a change while a member is away', () => {
         const { message } = await refused(call(), 'NOT_CONFIRMED')
         expect(message).to.match(new RegExp(`was written.*member ${away}\\) did not answer`))
       }
-      expect(await msOf(unconfirmed)).to.be.below(3500)
+      expect(await msOf(unconfirmed)).to.be.below(2400)
       expect(there.value.retries).to.equal(retries)
       await ensemble.advance(3000)
     }
     await refused(config.change({ retries: 3 }, { skipUnanswered: 'yes' as never }), 'BAD_ARGUMENTS')
+  })
+
+  it('applies a change one second after the call, if it skips a frozen member', async () => {
+    ensemble.pause(away)
+    const began = ensemble.clock.now()
+    let appliedMs = Number.NaN
+    config.select(({ retries }) => retries).subscribe(() => (appliedMs = ensemble.clock.now() - began))
+    await refused(config.change({ retries: 3 }, { skipUnanswered: true }), 'NOT_CONFIRMED')
+    expect(appliedMs).to.be.within(1000, 1100)
   })
 
   it('skips no instance if none has answered', async () => {
@@ -162,6 +171,8 @@ describe('W24: a change while a member is away', () => {
     const message = async () => (await refused(config.change({ retries: [] } as never), 'INVALID_DATA')).message
     expect(await message()).to.include(`: ${names} ${why}`)
     await settings(await client(away, 'gateway'), '/config', { defaults })
-    expect(await message()).to.match(new RegExp(`/config: each of ${names} and gateway at member ${away} ${why}$`))
+    await settings(await client(away, 'mail'), '/config', { defaults })
+    const others = `gateway at member ${away} and mail at member ${away}`
+    expect(await message()).to.include(`/config: ${names}, ${others} ${why.replace('refuses', 'refuse')}`)
   })
 })
