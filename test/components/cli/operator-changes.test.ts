@@ -1,6 +1,5 @@
 /** Changes by the command and the admin page, while a member stops or is away. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { TreeSide } from '../../../lib/client/folder/tree-side.ts'
@@ -11,6 +10,7 @@ import { formatId } from '../../../lib/model/ids.ts'
 import { replaceMethod } from '../../simulation/mutants/mutant.ts'
 import { vivarium } from '../../support/command-line.ts'
 import { cleanUp, later, openPeers, outcomeOf, type Site, serve, serversOf } from '../../support/peers/admin-site.ts'
+import { testFolder } from '../../support/temporary-folders.ts'
 
 type Write = (...given: unknown[]) => Promise<unknown>
 
@@ -95,8 +95,7 @@ describe('W24: a change by an operator', function () {
   })
 
   it('is repeated by sync --wait after a lost connection', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'vivarium-'))
-    later(() => rm(folder, { recursive: true }))
+    const folder = testFolder()
     await writeFile(join(folder, 'app.json'), '{"retries":3}')
     const synced = await settings(zk, '/synced/app.json', { defaults: { retries: 1 } })
     lose(TreeSide.prototype, 'read', () => {})
