@@ -20,7 +20,7 @@ export type Reach = 'reached' | 'no-leader' | 'late'
 
 /** The parts of session.ts that are needed here. */
 interface Session {
-  readonly channel: Pick<Channel, 'clock' | 'nextProgress' | 'isTakingOver'>
+  readonly channel: Pick<Channel, 'clock' | 'nextProgress'> & { readonly isTakingOver?: boolean | undefined }
   readonly gate: Pick<FeedGate, 'early' | 'markMirrors'>
   readonly lastZxidSeen: Zxid
   readonly attached: boolean

@@ -9,7 +9,7 @@ import { Client, type Peer, settings, text, ZooKeeperError } from '../../../lib/
 import { formatId } from '../../../lib/model/ids.ts'
 import { replaceMethod } from '../../simulation/mutants/mutant.ts'
 import { vivarium } from '../../support/command-line.ts'
-import { cleanUp, later, openPeers, outcomeOf, type Site, serve, serversOf } from '../../support/peers/admin-site.ts'
+import { cleanUp, openPeers, outcomeOf, type Site, serve, serversOf } from '../../support/peers/admin-site.ts'
 import { testFolder } from '../../support/temporary-folders.ts'
 
 type Write = (...given: unknown[]) => Promise<unknown>
