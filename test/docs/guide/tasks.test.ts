@@ -144,8 +144,9 @@ describe('docs/operating/tasks.md', function () {
   it('refuses a wrong value as the README shows', async () => {
     const [, command, ...shown] = /\$ (vivarium settings set .*)\n +(.*)\n +(.*)/.exec(textOf('README.md'))!
     const output = await type(`! ${command} 2>&1`, { '/config': '/config/shop' })
-    const lines = output.replaceAll(/\S+ \(member \d+\)/g, 'web-2 (member 2)').trimEnd()
-    expect([...new Set(lines.split('\n'))]).to.eql(shown)
+    // The README has one instance, and this fleet has several in that line.
+    const lines = output.replace(/\S+ \(member \d+\)(?:, \S+ \(member \d+\))*/, 'web-2 (member 2)').trimEnd()
+    expect(lines.split('\n')).to.eql(shown)
     expect(await read('/config/shop')).to.eql({ retries: 5 })
   })
 

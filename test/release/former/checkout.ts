@@ -7,7 +7,7 @@
  *   Its peer, client and TCP transport throw, so that no test passes on the former code.
  */
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { builtFile, root } from '../../support/built.ts'
@@ -65,5 +65,9 @@ async function buildExamples(folder: string): Promise<void> {
   const entryPoints = readdirSync(outbase, { recursive: true, encoding: 'utf8' })
     .filter(name => name.endsWith('.ts'))
     .map(name => join(outbase, name))
-  await build({ entryPoints, outbase, outdir: join(folder, 'dist/examples'), format: 'esm', target: 'node26' })
+  const outdir = join(folder, 'dist/examples')
+  const { outputFiles } = await build({ entryPoints, outbase, outdir, format: 'esm', target: 'node26', write: false })
+  // What TypeScript does under rewriteRelativeImportExtensions.
+  for (const { path, text } of outputFiles)
+    write(folder, { [relative(folder, path)]: text.replaceAll(/(from "\.[^"]*)\.ts"/g, '$1.js"') })
 }
