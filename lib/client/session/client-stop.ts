@@ -10,13 +10,14 @@ import { withoutStack } from '../../platform/caller.ts'
 import type { ClientClock } from '../../platform/clock.ts'
 import type { LogFields } from '../../platform/logger.ts'
 import { RunningCalls } from '../../platform/stopping/running-calls.ts'
+import type { StopParts } from '../../platform/stopping/stop-parts.ts'
 
 /** A registered symbol for the method of a peer that calls `begin` for each of its clients. */
 export const BEGIN_STOP = Symbol.for('vivarium.beginStop')
 
 interface Session {
   readonly channel: { readonly clock: ClientClock }
-  beforeClose(listener: () => void): unknown
+  readonly parts: StopParts
   onClosed(listener: () => void): void
 }
 
@@ -39,9 +40,11 @@ export class ClientStop {
   constructor(session: Session, warn: (message: string, fields: LogFields) => void) {
     this.#clock = session.channel.clock
     // A peer that is removed from its ensemble closes its sessions without a call of `finishWork`.
-    session.beforeClose(() => {
-      this.#abort()
-      this.calls.close(warn)
+    session.parts.add({
+      beforeClose: () => {
+        this.#abort()
+        this.calls.close(warn)
+      },
     })
     session.onClosed(() => this.#calls.abandonOverdue())
   }
@@ -53,7 +56,7 @@ export class ClientStop {
     return this.#own.signal
   }
 
-  /** The one hook of the recipes that run a function of the application. */
+  /** The functions of the application that recipes are running. */
   get calls(): RunningCalls {
     return this.#followed?.calls ?? this.#calls
   }
