@@ -4,7 +4,7 @@
  * - If nothing has read the signal, `close()` waits for nothing, and so begins synchronously.
  * - `start()` has further steps, so its client follows the stop of that instance.
  */
-import { ZooKeeperError } from '../../model/errors.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { currentContext } from '../../platform/async-context.ts'
 import { withoutStack } from '../../platform/caller.ts'
 import type { ClientClock } from '../../platform/clock.ts'
@@ -18,6 +18,7 @@ export const BEGIN_STOP = Symbol.for('vivarium.beginStop')
 interface Session {
   readonly channel: { readonly clock: ClientClock }
   readonly parts: StopParts
+  readonly end: ZooKeeperError | undefined
   onClosed(listener: () => void): void
 }
 
@@ -29,6 +30,7 @@ interface Stop {
 }
 
 export class ClientStop {
+  readonly #session: Session
   readonly #clock: ClientClock
   readonly #calls = new RunningCalls()
   /** The listeners of the signal do not run in the context of the caller of `close()`. */
@@ -36,8 +38,11 @@ export class ClientStop {
   #own: AbortController | undefined
   #followed: Stop | undefined
   #hasBegun = false
+  /** The clients of a failed peer also end with CLOSED, but before any stop. */
+  #hasBegunWhileOpen = false
 
   constructor(session: Session, warn: (message: string, fields: LogFields) => void) {
+    this.#session = session
     this.#clock = session.channel.clock
     // A peer that is removed from its ensemble closes its sessions without a call of `finishWork`.
     session.parts.add({
@@ -59,6 +64,13 @@ export class ClientStop {
   /** The functions of the application that recipes are running. */
   get calls(): RunningCalls {
     return this.#followed?.calls ?? this.#calls
+  }
+
+  /** Whether a graceful stop has ended the session. False if it had expired before, or if the peer has failed. */
+  get hasClosedGracefully(): boolean {
+    const reason: unknown = this.#followed?.signal.reason
+    const hasFailed = reason !== undefined && !hasCode(reason, 'ABORTED')
+    return this.#hasBegunWhileOpen && !hasFailed && hasCode(this.#session.end, 'CLOSED')
   }
 
   /** Call it before the application gets the client. */
@@ -86,6 +98,7 @@ export class ClientStop {
 
   #abort(): void {
     this.#hasBegun = true
+    this.#hasBegunWhileOpen ||= this.#session.end === undefined
     const own = this.#own
     if (own?.signal.aborted === false) this.#inContext(() => own.abort(closedReason()))
   }
