@@ -5,13 +5,14 @@
  * - The first size runs before V8 has compiled the code, so judge the growth by the last two.
  * - The round trips are the added time behind a slow link to `port`, divided by the round trip of that link.
  *
- *   npm run build && node dist/benchmarks/spikes/admin-calls.js [GROUP...] [--sizes 1,100,1000] [--former CHECKOUT]
+ *   npm run build && node dist/benchmarks/spikes/admin-calls.js [GROUP...] [--sizes 1,30,300] [--former CHECKOUT]
  */
 import { equal, ok } from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net'
 import { join, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import * as vivarium from 'vivarium'
@@ -46,6 +47,8 @@ interface Sample {
 const ROUNDS = 3
 const SLOW = 'slow'
 const ROUND_TRIP_MS = 100
+/** A change waits until the instances have reported the write before it, which they delay by 100 ms. */
+const REPORT_MS = 150
 const CRON = '0 0 1 1 *'
 const SECRET = 'only for this measurement'
 const samples: Sample[] = []
@@ -74,8 +77,9 @@ const groups: Record<string, Group> = {
       for (const layout of ['keys', 'znodes']) {
         const fill = async (parent: string): Promise<void> => {
           await member.create(parent, undefined, { parents: true, ifMissing: true })
-          if (layout === 'znodes')
-            await Promise.all(keys.map(key => member.set(`${parent}/${key}`, 0, { upsert: true })))
+          if (layout === 'keys') return
+          await Promise.all(keys.map(key => member.set(`${parent}/${key}`, 0, { upsert: true })))
+          await pause(REPORT_MS)
           await zk.reach(member.position())
         }
         const [flat, nested] = [`${root}/${place}-${layout}`, `${root}/${place}-${layout}-nested`]
@@ -93,6 +97,9 @@ const groups: Record<string, Group> = {
           await fill(layout === 'znodes' ? `${nested}/section` : nested)
           const section = all(samples.length)
           await timed(`change ${layout}, replace`, () => ownNested.change({ section }, { replace: 'section' }))
+          if (layout === 'znodes') continue
+          await member.set(flat, all(2))
+          await timed('change keys, right after a write', () => own.change(all(3)))
         }
       }
   },
@@ -312,7 +319,7 @@ function print(kind: 'elapsed' | 'processor'): void {
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { sizes: { type: 'string', default: '1,100,1000' }, former: { type: 'string' } },
+  options: { sizes: { type: 'string', default: '1,30,300' }, former: { type: 'string' } },
 })
 const known = [...Object.keys(groups), 'close']
 const [names, sizes] = [positionals.length > 0 ? positionals : known, values.sizes.split(',').map(Number)]
