@@ -13,7 +13,7 @@ const peer = await Peer.open({ ...options, transport: tcp(listen), logger: conso
 const client = await peer.client({ wait: false, onExpiry: 'renew', timeout: DRAIN_MS })
 const stopping = new AbortController()
 const ofPeer = { health: () => peer.health(), metrics: () => peer.metrics() }
-const zk = Object.assign(client, { peer, signal: stopping.signal, ...ofPeer })
+const zk = Object.defineProperty(Object.assign(client, { peer, ...ofPeer }), 'signal', { value: stopping.signal })
 const served = serve(zk, httpPort, listen.host)
 
 takeOrders({ reconfigure: change => peer.reconfigure(change).then(() => undefined, String) })
