@@ -111,8 +111,11 @@ export class Service {
     for (const pod of this.wanted) {
       const has = (path: string) => pod.machine.opened?.view.exists(path)
       await cluster.until(row, () => !has(last!) && `${pod} stays behind`)
-      const lost = required.find(path => !has(path))
-      if (lost !== undefined) cluster.verdict.report('P2', `${pod} lacks ${lost}, which was acknowledged`)
+      // A write of another pod may have a later zxid than the last one, although its answer came first.
+      await cluster.until('P2', () => {
+        const lost = required.find(path => !has(path))
+        return lost !== undefined && `${pod} lacks ${lost}, which was acknowledged`
+      })
     }
   }
 
