@@ -13,8 +13,7 @@ async function instance(ensemble: Ensemble, name: string) {
   const schedule = internals.clock.schedule.bind(internals.clock)
   const close = (): Promise<void> => shutdown.finishWork().then(() => zk.close())
   const shutdown = new Shutdown(close, undefined, { signals: new EventEmitter(), schedule, watchHttp() {} })
-  internals.started = {}
-  shutdown.parts = internals.parts
+  internals.started = { beforeStop: shutdown.beforeStop.bind(shutdown) }
   const bus = await Bus.open(zk, '/bus')
   const unsaved = new Set<unknown>()
   await bus.serve('rooms', (_key, _request, lease) => unsaved.add(lease) && name, {
