@@ -10,10 +10,10 @@ const SERVERS = ['vivarium', 'serve', 'embedded', 'start', 'minimal', 'ZooKeeper
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 /**
- * Three instances of `start()`: in memory with such a store, or on `disks` without a store. `bare` is `file-store`
- * without recipes, and `former` is `file-store` with another version of vivarium.
+ * Three instances of `start()`: in memory with such a store, on `disks` without a store, or with both as
+ * `disks-store`. `bare` is `file-store` without recipes, and `former` is `file-store` with another version of vivarium.
  */
-const SERVICES = ['file-store', 'former', 'disks', 'postgres-store', 's3-store', 'bare'] as const
+const SERVICES = ['file-store', 'former', 'disks', 'disks-store', 'postgres-store', 's3-store', 'bare'] as const
 /** `file-store` with the flags for a small heap, and without. */
 const HEAPS = ['flags', 'no-flags'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const

@@ -5,7 +5,7 @@
  * - At a round trip of 2 ms, while the fleet takes 200 locks a second: the mean time of a request. A median would hide
  *   the few requests that wait. This part needs root, /dev/net/tun and a C compiler.
  *
- *   node dist/benchmarks/messages/main.js FORMER_CHECKOUT [--rounds 5] [--ms 450]
+ *   node dist/benchmarks/messages/main.js FORMER_CHECKOUT [--rounds 5] [--ms 450] [--locks 200] [--rows voter]
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -25,18 +25,19 @@ type Fleet = readonly ChildProcess[]
 type Rows = Record<string, (fleet: Fleet) => Promise<number>>
 
 const [VOTERS, STANDBY, CLIENT] = [[1, 2, 3], 4, 5] as const
-const LOCKS_PER_SECOND = 200
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     rounds: { type: 'string', default: '5' },
     ms: { type: 'string', default: '450' },
+    locks: { type: 'string', default: '200' },
+    rows: { type: 'string', default: '' },
   },
 })
-const [rounds, ms] = [Number(values.rounds), Number(values.ms)]
-if (positionals.length !== 1 || !(rounds >= 1 && ms >= 1)) {
-  console.error('Name one built checkout to compare with. --rounds and --ms take positive numbers.')
+const [rounds, ms, locksPerSecond] = [Number(values.rounds), Number(values.ms), Number(values.locks)]
+if (positionals.length !== 1 || !(rounds >= 1 && ms >= 1 && locksPerSecond >= 1)) {
+  console.error('Name one built checkout to compare with. --rounds, --ms and --locks take positive numbers.')
   process.exit(2)
 }
 
@@ -73,7 +74,7 @@ function underLocks(receivers: readonly number[], afterWrite: boolean): Rows[str
   return async fleet => {
     const locks = (all: number) =>
       Promise.all(fleet.map((_, at) => ask(fleet, at + 1, { kind: 'locks', perSecond: all / fleet.length })))
-    await locks(LOCKS_PER_SECOND)
+    await locks(locksPerSecond)
     let sumMs = 0
     for (const id of VOTERS) {
       const to = receivers.filter(each => each !== id)
@@ -94,11 +95,13 @@ const withLocks: Rows = Object.fromEntries(
   ),
 )
 
-async function compare(rows: Rows): Promise<void> {
+async function compare(all: Rows): Promise<void> {
+  const rows = Object.entries(all).filter(([name]) => name.includes(values.rows))
+  if (rows.length === 0) return
   const fleets = await Promise.all([positionals[0]!, ROOT].map(startFleet))
   const table: Record<string, object> = {}
   const rounded = (figures: readonly number[]): number => Number(median(figures).toPrecision(3))
-  for (const [name, measure] of Object.entries(rows)) {
+  for (const [name, measure] of rows) {
     const [former, own]: [number[], number[]] = [[], []]
     // The first round lets V8 compile.
     for (let round = -1; round < rounds; round++)
@@ -123,7 +126,7 @@ endAllAtExit()
 if (insideNamespaces()) {
   prepareInside()
   await delayLoopback()
-  console.log(`With ${LOCKS_PER_SECOND} locks a second, at a round trip of ${(await pingMs()).toFixed(2)} ms:`)
+  console.log(`With ${locksPerSecond} locks a second, at a round trip of ${(await pingMs()).toFixed(2)} ms:`)
   await compare(withLocks)
   process.exit()
 }

@@ -3,7 +3,7 @@
  * `<!-- end -->`. A name is that of a question, or the `id` of a figure.
  * - `figures` is a table, with the peers that are ahead in bold.
  * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
- * - `network` has vivarium on disks and on PostgreSQL, ZooKeeper and etcd. A peer that is ahead of either is in bold.
+ * - `network` has three set-ups of vivarium, ZooKeeper and etcd. A peer that is ahead of any of the three is in bold.
  * - `run` names the command, the machine and the programs behind those figures.
  * A line below each table names its release and its Node.js, because the tables of a page may be from different runs.
  */
@@ -17,6 +17,7 @@ const PLACE = /^<!-- (figures|summary|network|run): (.*) -->\n[\s\S]*?^<!-- end 
 const COLUMNS = 120
 const NETWORK_HEADS = new Map<Contestant, string>([
   ['disks', 'vivarium on disks'],
+  ['disks-store', 'vivarium on disks with a store'],
   ['postgres-store', 'vivarium on PostgreSQL'],
   ['ZooKeeper', 'ZooKeeper'],
   ['etcd', 'etcd'],

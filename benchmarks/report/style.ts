@@ -6,7 +6,7 @@ export const style = `
   --start: #7aa82c; --minimal: var(--soft); --PostgreSQL: #9a6fd0;
   --file-store: var(--vivarium); --disks: var(--embedded); --bare: var(--soft); --former: #b08a1e;
   --serve: var(--vivarium); --postgres-store: var(--vivarium); --s3-store: var(--start);
-  --ipc: var(--start); --memory: #b08a1e;
+  --disks-store: var(--start); --ipc: var(--start); --memory: #b08a1e;
   ${SHAPES.map(shape => `--${shape}: var(--vivarium);`).join(' ')}
   --vivarium: #0a7f5a; --embedded: #3fb58a; --ZooKeeper: #c0562b; --etcd: #3b6fc9; --tcp: #2c8593 }
 @media (prefers-color-scheme: dark) {

@@ -1,15 +1,19 @@
 /**
- * The time of the calls of queues, counters, topics, maps and folders, on each kind of member and over `connect()`.
- * Each runs at two sizes. The figures are µs for one item, so a cost that grows faster than the work shows as a rise.
+ * The time of the calls of queues, locks, positions, counters, topics, maps and folders, on each kind of member and
+ * over `connect()`. Each runs at two sizes. The figures are µs for one item, so a cost that grows faster than the work
+ * shows as a rise. The processor time is that of the client and its member, without the server of PostgreSQL.
  *
  *   npm run build && node dist/benchmarks/spikes/recipe-calls.js [CALL...]
  */
+import { equal } from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Client, connect, json, op, Peer, sharedMap, start, syncFolder } from 'vivarium'
-import { Counter, IdAllocator, type ListedItem, Queue, Topic } from 'vivarium/recipes'
+import { Counter, IdAllocator, type ListedItem, Lock, Queue, Topic } from 'vivarium/recipes'
 import * as z from 'zod'
+import { freePorts } from '../../lib/cli/bench/free-ports.ts'
+import { readable } from '../../lib/cli/bench/report/numbers.ts'
 import { startPostgres } from '../ensembles/postgres.ts'
 import { endAllAtExit, removeFolder, temporaryFolder } from '../processes.ts'
 
@@ -95,6 +99,10 @@ const calls: Record<string, Call> = {
     const queue = await filled(zk, path, count)
     return () => allItems(queue)
   },
+  'items-key': async (zk, path, count) => {
+    const queue = await filled(zk, path, count)
+    return () => repeat(count, async n => equal((await queue.items({ key: `${n}` })).length, 1))
+  },
   remove: async (zk, path, count) => {
     const queue = await filled(zk, path, count)
     const items = await allItems(queue)
@@ -123,6 +131,18 @@ const calls: Record<string, Call> = {
   discardAll: async (zk, path, count) => {
     const queue = await withDead(zk, path, count)
     return () => queue.discardAll()
+  },
+  tryAcquire: async (zk, path, count) => () =>
+    repeat(count, async n => (await new Lock(zk, `${path}/${n}`).tryAcquire())!.release()),
+  'tryAcquire-held': async (zk, path, count) => {
+    const lease = await new Lock(zk, path).acquire()
+    return () =>
+      repeat(count, async () => equal(await new Lock(zk, path).tryAcquire(), undefined)).then(() => lease.release())
+  },
+  position: async (zk, _, count) => () => repeat(count, async () => zk.position()),
+  reach: async (zk, _, count) => {
+    const position = zk.position()
+    return () => repeat(count, () => zk.reach(position))
   },
   add: async (zk, path, count) => {
     const counter = new Counter(zk, path)
@@ -156,26 +176,38 @@ const calls: Record<string, Call> = {
   },
 }
 
-const rows: Record<string, Record<string, string>> = {}
+type Rows = Record<string, Record<string, string>>
+const tables: Record<'elapsed' | 'processor', Rows> = { elapsed: {}, processor: {} }
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(calls)
+if (!names.every(name => Object.hasOwn(calls, name))) {
+  console.error(`Name only these calls: ${Object.keys(calls).join(', ')}`)
+  process.exit(2)
+}
 
 async function measure(place: string, zk: Client<unknown>): Promise<void> {
-  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(calls)) {
-    const figures: number[] = []
+  for (const name of names) {
+    const figures: Record<keyof typeof tables, number>[] = []
     for (const [round, count] of SIZES.entries()) {
       const work = await calls[name]!(zk, `/${place}/${name}-${round}`, count)
-      const began = performance.now()
+      const [began, cpu] = [performance.now(), process.cpuUsage()]
       await work()
-      figures.push(Math.round((1000 * (performance.now() - began)) / count))
+      const { user, system } = process.cpuUsage(cpu)
+      figures.push({ elapsed: (1000 * (performance.now() - began)) / count, processor: (user + system) / count })
     }
     await zk.delete(`/${place}`, { recursive: true })
     await zk.create(`/${place}`)
-    rows[name] = { ...rows[name], [place]: figures.slice(1).join(' → ') }
+    for (const kind of ['elapsed', 'processor'] as const) {
+      const cell = figures.slice(1).map(each => readable(each[kind]))
+      tables[kind][name] = { ...tables[kind][name], [place]: cell.join(' → ') }
+    }
   }
 }
 
 async function onMember(store: string, clients: Record<string, (member: Client<unknown>) => Promise<Client<unknown>>>) {
   const variables = { VIVARIUM_STORE: store, VIVARIUM_SECRET: secret, VIVARIUM_ADDRESS: '127.0.0.1' }
-  const member = await start({ env: { ...variables, VIVARIUM_LOG_LEVEL: 'error' }, wait: true })
+  const [port] = await freePorts(1)
+  const env = { ...variables, VIVARIUM_PEER_PORT: `${port}`, VIVARIUM_LOG_LEVEL: 'error' }
+  const member = await start({ env, wait: true })
   for (const [place, open] of Object.entries(clients)) {
     const zk = await open(member)
     await zk.create(`/${place}`)
@@ -203,5 +235,7 @@ else {
   await postgres[Symbol.asyncDispose]()
 }
 await removeFolder(folder)
-console.log(`µs for one item, among ${SIZES[1]} → ${SIZES[2]}, with ${IN_FLIGHT} calls in flight`)
-console.table(rows)
+for (const [kind, rows] of Object.entries(tables)) {
+  console.log(`µs of ${kind} time for one item, among ${SIZES[1]} → ${SIZES[2]}, with ${IN_FLIGHT} calls in flight`)
+  console.table(rows)
+}

@@ -412,7 +412,7 @@ export class OpenedPeer extends PeerClass {
   #withClients(stop: () => Promise<void>): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waitingStops.push(() => {
-      const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts!])
+      const parts = [...this.#clients].flatMap(zk => [...internalsOf(zk).parts])
       resolve(withPartsClosed(Promise.try(stop), parts))
     })
     const beginAll = (): void => {

@@ -16,6 +16,7 @@ import type { LogFields } from './logger.ts'
 import { onFatalHangup } from './stopping/hangup.ts'
 import { HttpDrain } from './stopping/http-drain.ts'
 import { RunningCalls } from './stopping/running-calls.ts'
+import type { StopParts } from './stopping/stop-parts.ts'
 import { clearTimeout, setTimeout } from './timers.ts'
 import { onSettled, waitFor } from './waits.ts'
 
@@ -51,11 +52,6 @@ export interface Work {
   awaits?(call: { readonly stack: string; readonly wasStopping: boolean }): boolean
 }
 
-interface RecipeStop {
-  stop(): Promise<unknown>
-  isLate(): boolean
-}
-
 interface Log {
   warn(message: string, fields?: LogFields): void
 }
@@ -87,6 +83,8 @@ export class Shutdown {
   leaves = false
   readonly http = new HttpDrain()
   readonly calls = new RunningCalls()
+  /** Those of the client. Only `start()` sets them. */
+  parts: StopParts | undefined
   readonly #close: () => Promise<void>
   readonly #member: Log | undefined
   readonly #log: Log | undefined
@@ -94,7 +92,6 @@ export class Shutdown {
   readonly #isUnderNodemon: boolean
   readonly #signals: readonly NodeJS.Signals[]
   readonly #works = new Set<Work>()
-  readonly #stops = new Set<RecipeStop>()
   /** Set when stopping begins. */
   #closed: Promise<void> | undefined
   #workEnded: Promise<void> | undefined
@@ -139,16 +136,6 @@ export class Shutdown {
     this.#works.add(work)
   }
 
-  /**
-   * Calls `stop` when stopping begins, or in `finishWork` if `isLate` says so then. `stop` must not reject.
-   * Unlike `enter`, it listens for no signal.
-   */
-  beforeStop(stop: () => Promise<unknown>, isLate = (): boolean => false): () => void {
-    const entry = { stop: bindContext(stop), isLate }
-    this.#stops.add(entry)
-    return () => this.#stops.delete(entry)
-  }
-
   /** Once stopping has begun, resolves when the target is closed. */
   leave(work: Work): Promise<void> | undefined {
     this.#works.delete(work)
@@ -167,11 +154,8 @@ export class Shutdown {
     // Requests share the limit of the application's work, if it has any.
     if (this.http.isBusy) this.#run({ timeout: this.#works.size > 0 ? 0 : STOP_WORK_MS }, () => this.http.drained())
     const [own, ownTimeout] = [[...this.#works], this.#longestTimeout]
-    for (const entry of this.#stops) {
-      if (entry.isLate()) continue
-      this.#stops.delete(entry)
-      this.#run({ timeout: STOP_WORK_MS, isHandover: true }, entry.stop)
-    }
+    for (const handOver of this.parts?.steps(part => part.handover?.()) ?? [])
+      this.#run({ timeout: STOP_WORK_MS, isHandover: true }, handOver)
     const recorded = this.calls.recordStop(this.#runtime)
     if (recorded) this.#run({ timeout: STOP_WORK_MS, isHandover: true }, () => recorded)
     const timeout = this.#longestTimeout
@@ -217,12 +201,9 @@ export class Shutdown {
     // A worker without a signal has taken further items meanwhile.
     this.#stopRecorded ??= this.calls.recordStop(this.#runtime)
     const warn = () => this.#log?.warn(`${LATE_RECIPE} within ${STOP_WORK_MS} ms`)
-    if (this.#stops.size > 0)
-      this.#recipesStopped ??= this.#waitAtMost(
-        STOP_WORK_MS,
-        Promise.all([...this.#stops].map(({ stop }) => stop())),
-        warn,
-      )
+    const steps = this.parts?.steps(part => part.afterWork) ?? []
+    if (steps.length > 0)
+      this.#recipesStopped ??= this.#waitAtMost(STOP_WORK_MS, Promise.all(steps.map(step => step())), warn)
     await Promise.all([this.#recipesStopped, this.#stopRecorded])
   }
 

@@ -31,6 +31,7 @@ const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   's3-store': `as file-store, with an S3 store whose answers take ${FAR_STORE_MS} ms`,
   'postgres-store': 'as file-store, with the store in a PostgreSQL server of its own',
   disks: 'data directories and no store; a crash of any or all instances loses no write',
+  'disks-store': 'as disks, with a store in a PostgreSQL server of its own, and a history of /config',
   bare: 'as file-store, but a lock is only a create and a delete, without a wait queue or a fence',
   ZooKeeper: 'three more servers; a crash of any or all loses no write',
   etcd: 'three more servers; a crash of any or all loses no write',
@@ -97,11 +98,13 @@ export async function withServices(
     const stop = async () => bucket[Symbol.dispose]()
     own.push({ name: 's3-store', places: ['s3://bucket/benchmark'], programs: [vivariumProgram()], stop })
   }
-  const database = names.includes('postgres-store') ? await startPostgres() : undefined
-  if (typeof database === 'string') lineUp?.absent.add(`PostgreSQL is ${database}`)
-  else if (database !== undefined) {
-    const programs = [vivariumProgram(), database.program]
-    own.push({ name: 'postgres-store', places: [database.url], programs, stop: database[Symbol.asyncDispose] })
+  for (const name of (['postgres-store', 'disks-store'] as const).filter(each => names.includes(each))) {
+    const database = await startPostgres()
+    if (typeof database === 'string') lineUp?.absent.add(`PostgreSQL is ${database}`)
+    else {
+      const places = name === 'disks-store' ? await onDisks(join(folder, name), database.url) : [database.url]
+      own.push({ name, places, programs: [vivariumProgram(), database.program], stop: database[Symbol.asyncDispose] })
+    }
   }
   if (options.former !== undefined) {
     const place = join(folder, 'former')
@@ -125,12 +128,15 @@ export async function withServices(
   }
 }
 
-/** The variables of three members without a store. */
-async function onDisks(folder: string): Promise<string[]> {
+/** The variables of three members. With a store, they keep the history that the example deployments keep. */
+async function onDisks(folder: string, store?: string): Promise<string[]> {
   const ports = await freePorts(3)
-  const VIVARIUM_JOIN = ports.map(port => `127.0.0.1:${port}`).join(',')
+  const shared =
+    store === undefined
+      ? { VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(',') }
+      : { VIVARIUM_STORE: store, VIVARIUM_HISTORY_PATHS: '/config' }
   return ports.map(port =>
-    JSON.stringify({ VIVARIUM_JOIN, VIVARIUM_PEER_PORT: `${port}`, VIVARIUM_DATA_DIR: join(folder, `${port}`) }),
+    JSON.stringify({ ...shared, VIVARIUM_PEER_PORT: `${port}`, VIVARIUM_DATA_DIR: join(folder, `${port}`) }),
   )
 }
 

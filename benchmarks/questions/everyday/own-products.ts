@@ -1,4 +1,4 @@
-/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store or data directories. */
+/** vivarium as the manual deploys it: `start()` with its thread, a secret, and a store, data directories or both. */
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
@@ -11,13 +11,18 @@ export const ownProducts = {
   'file-store': (folder, changed) => withRecipes(inFolder(folder), changed),
   's3-store': onServer,
   'postgres-store': onServer,
-  disks: (variables, changed) => withRecipes(JSON.parse(variables), changed),
+  disks: withVariables,
+  'disks-store': withVariables,
   bare,
 } satisfies Record<string, OpenProduct>
 
 type Variables = Readonly<Record<string, string>>
 
 const inFolder = (folder: string): Variables => ({ VIVARIUM_STORE: pathToFileURL(join(folder, 'store')).href })
+
+function withVariables(variables: string, changed: Listener): Promise<Product> {
+  return withRecipes(JSON.parse(variables), changed)
+}
 
 async function onServer(url: string, changed: Listener): Promise<Product> {
   const [port] = await freePorts(1)

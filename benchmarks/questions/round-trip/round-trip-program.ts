@@ -27,7 +27,7 @@ export type RoundTripMessage =
   | { readonly kind: 'progress' | 'election' | 'programs' | 'absent' | 'notes'; readonly text: string }
   | { readonly kind: 'figures'; readonly figures: readonly Figure[] }
 
-const PRODUCTS = ['postgres-store', 'disks', 'ZooKeeper', 'etcd', 'PostgreSQL', 'Redis'] as const
+const PRODUCTS = ['postgres-store', 'disks', 'disks-store', 'ZooKeeper', 'etcd', 'PostgreSQL', 'Redis'] as const
 const MEASUREMENTS = [oneWrite, writesInFlight, read, setting, updates, lockContended, queueItem, lockNew]
 
 const send = (message: RoundTripMessage) => new Promise(resolve => process.send!(message, resolve))

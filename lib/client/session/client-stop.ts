@@ -4,19 +4,21 @@
  * - If nothing has read the signal, `close()` waits for nothing, and so begins synchronously.
  * - `start()` has further steps, so its client follows the stop of that instance.
  */
-import { ZooKeeperError } from '../../model/errors.ts'
+import { hasCode, ZooKeeperError } from '../../model/errors.ts'
 import { currentContext } from '../../platform/async-context.ts'
 import { withoutStack } from '../../platform/caller.ts'
 import type { ClientClock } from '../../platform/clock.ts'
 import type { LogFields } from '../../platform/logger.ts'
 import { RunningCalls } from '../../platform/stopping/running-calls.ts'
+import type { StopParts } from '../../platform/stopping/stop-parts.ts'
 
 /** A registered symbol for the method of a peer that calls `begin` for each of its clients. */
 export const BEGIN_STOP = Symbol.for('vivarium.beginStop')
 
 interface Session {
   readonly channel: { readonly clock: ClientClock }
-  beforeClose(listener: () => void): unknown
+  readonly parts: StopParts
+  readonly end: ZooKeeperError | undefined
   onClosed(listener: () => void): void
 }
 
@@ -28,6 +30,7 @@ interface Stop {
 }
 
 export class ClientStop {
+  readonly #session: Session
   readonly #clock: ClientClock
   readonly #calls = new RunningCalls()
   /** The listeners of the signal do not run in the context of the caller of `close()`. */
@@ -35,13 +38,18 @@ export class ClientStop {
   #own: AbortController | undefined
   #followed: Stop | undefined
   #hasBegun = false
+  /** The clients of a failed peer also end with CLOSED, but before any stop. */
+  #hasBegunWhileOpen = false
 
   constructor(session: Session, warn: (message: string, fields: LogFields) => void) {
+    this.#session = session
     this.#clock = session.channel.clock
     // A peer that is removed from its ensemble closes its sessions without a call of `finishWork`.
-    session.beforeClose(() => {
-      this.#abort()
-      this.calls.close(warn)
+    session.parts.add({
+      beforeClose: () => {
+        this.#abort()
+        this.calls.close(warn)
+      },
     })
     session.onClosed(() => this.#calls.abandonOverdue())
   }
@@ -53,9 +61,16 @@ export class ClientStop {
     return this.#own.signal
   }
 
-  /** The one hook of the recipes that run a function of the application. */
+  /** The functions of the application that recipes are running. */
   get calls(): RunningCalls {
     return this.#followed?.calls ?? this.#calls
+  }
+
+  /** Whether a graceful stop has ended the session. False if it had expired before, or if the peer has failed. */
+  get hasClosedGracefully(): boolean {
+    const reason: unknown = this.#followed?.signal.reason
+    const hasFailed = reason !== undefined && !hasCode(reason, 'ABORTED')
+    return this.#hasBegunWhileOpen && !hasFailed && hasCode(this.#session.end, 'CLOSED')
   }
 
   /** Call it before the application gets the client. */
@@ -83,6 +98,7 @@ export class ClientStop {
 
   #abort(): void {
     this.#hasBegun = true
+    this.#hasBegunWhileOpen ||= this.#session.end === undefined
     const own = this.#own
     if (own?.signal.aborted === false) this.#inContext(() => own.abort(closedReason()))
   }

@@ -46,6 +46,8 @@ const TICK_MS = 25
 const SYNC_TICKS = 50 / TICK_MS
 export const LATE_MS = 1000
 const LATE_TICKS = LATE_MS / TICK_MS
+/** A peer in a thread answers a poll late on a busy machine. So polls go on after a wait, for the next messages. */
+const POLLS_AFTER_WAIT = 16
 const NEVER = Number.NEGATIVE_INFINITY
 const UNKNOWN: ReplicaProgress = { zxid: ZERO, hasLeader: true }
 
@@ -66,6 +68,7 @@ export class Positions {
   /** The mirrors have the state of a former replica or process. They have this replica's before its first reply. */
   #hasFormerState = false
   #poll: Promise<ReplicaProgress> | undefined
+  #pollsLeft = 0
   #syncsSent = 0
   #lastSyncAnswered = 0
   #isSyncing = false
@@ -115,6 +118,7 @@ export class Positions {
     const since = this.#ticks + (this.#cancelTick === undefined ? 0 : 1)
     const waiter: Waiter = { zxid, since, sync: this.#syncsSent + 1, isUnlimited, done, isMirrored: undefined }
     this.#waiters.add(waiter)
+    this.#pollsLeft = POLLS_AFTER_WAIT
     if (this.#isApplied(zxid)) waiter.isMirrored = this.#session.gate.markMirrors()
     else if (this.#isRemote) this.#sync()
     this.#goOn()
@@ -202,13 +206,14 @@ export class Positions {
       this.#cancelTick = undefined
     }
     // Without a leader no wait begins, so the client must learn of the next one by itself.
-    const isNeeded = this.#waiters.size > 0 || !this.#progress.hasLeader
+    const isNeeded = this.#waiters.size > 0 || !this.#progress.hasLeader || this.#pollsLeft > 0
     if (!isNeeded || this.#isRemote || this.#poll !== undefined || this.#session.end !== undefined) return
     const poll = channel.nextProgress!(this.#progress)
     this.#poll = poll
     void poll.then(progress => {
       if (this.#poll !== poll) return
       this.#poll = undefined
+      this.#pollsLeft -= 1
       this.#progress = progress
       if (this.#waiters.size > 0) this.review()
       else this.#goOn()

@@ -86,6 +86,7 @@ export function droppedKeys(
   if (changed.length === 0) return []
   const former = partAt(before.output, section)
   const { given, withOldValues } = tryOldValues(schema, section, before.output, after.input)
+  const withMovedValues = tryMovedValues(schema, given, before.output, after)
   // A fallback, such as zod's `catch`, gives the whole default for an incomplete section too.
   const hasFallback = isSameValue(partAt(outputWith([[section, NONSENSE]]).value, section) ?? NONSENSE, former)
   const withoutGiven = hasFallback ? undefined : outputWith(given.map(path => [path, undefined])).value
@@ -93,7 +94,7 @@ export function droppedKeys(
   const unexplained = changed.filter(leaf => {
     // An object of a class, or a random default, is new in each output.
     const isComparable = has(repeated, leaf) || partAt(after.output, leaf[0]) === undefined
-    return isComparable && !has(withOldValues, leaf) && !has(withoutGiven, leaf)
+    return isComparable && ![withOldValues, withMovedValues, withoutGiven].some(output => has(output, leaf))
   })
   const withAll = outputWith(unexplained.filter(([path]) => startsWith(path, section))).value
   const isRead = (leaf: readonly [Path, unknown]): boolean => {
@@ -128,6 +129,28 @@ function tryOldValues(schema: Schema, section: Path, former: unknown, input: unk
   const given = leavesOf(valueAt(input, section), section).map(([path]) => path)
   const old = given.map(path => [path, partAt(former, path)] as const)
   return { given, withOldValues: tryInput(schema, withValues(input, old)).value }
+}
+
+/**
+ * As `tryOldValues`, for a section that the schema renames or moves. The output has each given key elsewhere then, with
+ * its name and its value, and `former` has the old value there. Undefined if the trial does not bear that out.
+ */
+function tryMovedValues(schema: Schema, given: readonly Path[], former: unknown, now: Validated): unknown {
+  const isMoved = (key: Path) => [former, now.output].every(output => partAt(output, key) === undefined)
+  if (!given.some(isMoved)) return undefined
+  const leaves = leavesOf(former, [])
+  const isKept = ([path, value]: readonly [Path, unknown]) => isSameValue(partAt(now.output, path), value)
+  const byName = Map.groupBy(leaves, ([path]) => path.at(-1))
+  const old = given.map((key): readonly [Path, unknown] => {
+    if (!isMoved(key)) return [key, partAt(former, key)]
+    const value = valueAt(now.input, key)
+    const places = byName.get(key.at(-1))?.filter(([path]) => isSameValue(partAt(now.output, path), value)) ?? []
+    return [key, (places.find(leaf => !isKept(leaf)) ?? places[0])?.[1]]
+  })
+  const { value: output } = tryInput(schema, withValues(now.input, old))
+  // The value of another key of that name, which only falls back on the given one, would also change the real place.
+  const isDisturbed = (leaf: readonly [Path, unknown]) => isKept(leaf) && !isSameValue(partAt(output, leaf[0]), leaf[1])
+  return leaves.some(isDisturbed) ? undefined : output
 }
 
 /**

@@ -9,7 +9,7 @@ type Socket = NodeJS.EventEmitter & { emitReserved(...emitted: Emitted): boolean
 /** Takes over the events of other servers. With a client of `start()`, a stop also waits for those of a disconnect. */
 export function superviseListeners(
   namespace: Adapter['nsp'],
-  started: ClientInternals['started'],
+  parts: ClientInternals['parts'],
   failed: (error: unknown) => void,
   notSubscribed: () => void,
 ): void {
@@ -29,13 +29,7 @@ export function superviseListeners(
     const [event] = emitted
     if (event !== 'disconnect' && event !== 'disconnecting')
       return Object.getPrototypeOf(this).emitReserved.apply(this, emitted)
-    for (const running of emit(this, emitted)) {
-      const forget = started?.beforeStop(
-        () => running,
-        () => true,
-      )
-      void running.then(forget)
-    }
+    for (const running of emit(this, emitted)) void running.then(parts.add({ afterWork: () => running }))
     return true
   }
 

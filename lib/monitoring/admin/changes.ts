@@ -1,8 +1,8 @@
 /**
- * The changes that the admin page makes: to one znode, to a queue and to a schedule. All take the same steps.
+ * The changes that the admin page makes: to a queue, to a schedule, and to one znode as `vivarium set` does.
  *
- * - The instances that follow the znode check the change, unless the operator has seen their answers (`checked`).
- * - They confirm it after the write, unless the operator has overruled their objections (`anyway`).
+ * - The instances that follow the znode check the change, unless the operator has seen that they accept it (`checked`)
+ *   or has overruled their objections (`anyway`). They always confirm it after the write.
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
  * - A request that repeats the id `attempt` of an earlier one gets that one's outcome, and writes nothing.
@@ -14,23 +14,21 @@
  */
 
 import type { IncomingMessage } from 'node:http'
-import { checkChange, objectionsOf, overtaken } from '../../client/calls/change-check.ts'
-import { type ChangedZnode, changedFields, confirmChange, settingIn } from '../../client/calls/confirmation.ts'
+import { checkChange, objectionsOf, type ProposedZnode, requireUnchanged } from '../../client/calls/change-check.ts'
+import { confirmChange } from '../../client/calls/confirmation.ts'
 import { acrossConnections } from '../../client/calls/consumer-list.ts'
 import { IF_MISSING, type UndoOptions } from '../../client/calls/history.ts'
-import type { TransactionView } from '../../client/calls/transaction-view.ts'
 import type { Client } from '../../client/client.ts'
 import { durable } from '../../client/durable.ts'
-import { internalsOf } from '../../client/session/client-internals.ts'
 import { except } from '../../client/session/reply-error.ts'
-import { repeatLostWrite } from '../../client/settings/change/repeated-write.ts'
+import { proposed, ValueChange, type WholeValue } from '../../client/settings/change/value-change.ts'
 import { editedValue } from '../../client/settings/edited-value.ts'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.ts'
-import { formatId } from '../../model/ids.ts'
 import type { Verdict } from '../../model/messages/consumers.ts'
 import { PEER_PATHS } from '../../model/messages/peer-paths.ts'
 import { CHECK_MS } from '../../model/timing.ts'
 import { nameOf, parentOf } from '../../model/tree/path.ts'
+import { NEVER_ABORTS } from '../../platform/waits.ts'
 import { aclFor } from '../../recipes/lease/protection.ts'
 import { Refusal } from './http-answers.ts'
 import type { Changed, Failure } from './page/answers.ts'
@@ -53,22 +51,20 @@ interface Change extends QueueChange {
   readonly value: Uint8Array
 }
 
-/** A change whose parameters are valid. */
-interface Plan {
-  /** The new data of the znode, for the check. Null deletes it. A change of a queue has none. */
-  readonly data?: Uint8Array | null
-  write(): Promise<Awaited<Written>>
-}
+/** A change of a znode whose parameters are valid. */
+type Plan = Pick<WholeValue, 'data' | 'seen' | 'write'>
 
 const plans = new Map<string, (change: Change) => Plan | Promise<Plan>>([
   ['create', planCreate],
-  ['set', change => planReplace(change, change.value, view => view.set(change.path, change.value))],
-  ['delete', change => planReplace(change, null, view => view.delete(change.path))],
+  ['set', ({ query, value }) => ({ data: value, seen: seenIn(query) })],
+  ['delete', ({ query }) => ({ data: null, seen: seenIn(query) })],
   ['restore', planRestore],
-  ['trigger', change => ({ write: () => trigger(change) })],
-  ...Object.entries(queueChanges).map(
-    ([name, write]) => [name, (change: Change) => ({ write: () => write(change) })] as const,
-  ),
+])
+
+/** No instance checks these, and the server does not repeat them. */
+const actions = new Map<string, (change: QueueChange) => Written>([
+  ['trigger', trigger],
+  ...Object.entries(queueChanges),
 ])
 
 /** A failure has the objections of the instances. */
@@ -86,7 +82,8 @@ export class Changes {
     request: IncomingMessage,
     body: unknown,
   ): Promise<Outcome> {
-    if (!plans.has(name) && name !== 'check') throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
+    if (!plans.has(name) && !actions.has(name) && name !== 'check')
+      throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
     const path = pathIn(query)
     // Reading such a path could start a backup.
     if (path.startsWith(PEER_PATHS)) throw badParameter(`${path} belongs to the peer, and cannot be changed.`)
@@ -96,7 +93,7 @@ export class Changes {
       try {
         const value =
           name === 'set' || name === 'check' ? await acrossConnections(() => editedValue(zk, path, sent)) : sent
-        if (name === 'check') return await check(zk, await proposed(zk, path, value))
+        if (name === 'check') return await checkOnly(zk, path, value)
         const meanings = query.has('typed') ? await meaningsOf(zk, path, query.get('name')) : [{ path }]
         if (meanings.length > 1) return { code: 'AMBIGUOUS', message: 'This may be a path or a key.', meanings }
         return await perform(name, { zk, path: meanings[0]!.path, query, value })
@@ -119,43 +116,39 @@ export class Changes {
 
 async function perform(name: string, change: Change): Promise<Changed | Failure> {
   const { zk, path, query } = change
-  const plan = async (each: Change) => plans.get(name)!(each)
-  const { data, write: first } = await plan(change)
-  const again = { ...change, query: new URLSearchParams([...query, ['again', 'true'], ['attempt', '']]) }
-  // Only a change of a znode can tell whether its lost write has taken effect.
-  const write =
-    data === undefined ? first : () => repeatLostWrite(async loss => (loss ? (await plan(again)).write() : first()))
-  if (data === undefined || query.has('anyway')) return { path, ...(await writeAndStore(zk, write)) }
-  const znode = await proposed(zk, path, data)
-  if (!query.has('checked')) {
+  const action = actions.get(name)
+  if (action !== undefined) return { path, ...(await writeAndStore(zk, () => action(change))) }
+  const plan = await plans.get(name)!(change)
+  const edit = new ValueChange(zk, { ...plan, path, isInDoubt: query.has('again') })
+  let failure: Failure | undefined
+  const passes = async (znode: ProposedZnode): Promise<boolean> => {
+    if (query.has('checked') || query.has('anyway')) return true
     const verdict = await check(zk, znode)
     const objections = objectionsOf(verdict)
-    if (objections.length > 0) return { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
+    if (objections.length > 0) failure = { code: 'NOT_ACCEPTED', message: objections.join('; '), verdict }
+    return failure === undefined
   }
-  const written = await writeAndStore(zk, write)
-  return { path, ...written, ...(await confirm(zk, znode)) }
-}
-
-type Proposed = ChangedZnode & { readonly data: Uint8Array | null }
-
-async function proposed(zk: Client, path: string, data: Uint8Array | null): Promise<Proposed> {
-  if (data === null) return { path, data, fields: [] }
-  const before = await acrossConnections(() => except(['NO_NODE', 'NO_AUTH'], zk.get(path)))
-  return { path, data, fields: changedFields(settingIn(before?.value), settingIn(data)) }
+  const written = await writeAndStore(zk, async () => {
+    try {
+      await edit.save(passes)
+      return undefined
+    } catch (error) {
+      // The page knows of no earlier attempt, so another client has made the same change.
+      const isOvertaken = hasCode(error, 'BAD_VERSION') || hasCode(error, 'NO_NODE')
+      if (isOvertaken && plan.seen && query.has('attempt') && !edit.draft.isSent && !edit.draft.hasChanges) return 0
+      throw error
+    }
+  })
+  return failure ?? { path, ...written, ...(await confirm(zk, edit)) }
 }
 
 /** Never rejects with an error of the ensemble, because the change is made. */
-async function confirm(zk: Client, znode: Proposed): Promise<Pick<Changed, 'unconfirmed'>> {
-  const { path, data } = znode
+async function confirm(zk: Client, edit: ValueChange): Promise<Pick<Changed, 'unconfirmed'>> {
   const signal = AbortSignal.timeout(ENSEMBLE_MS)
-  const isStillInTree = async (): Promise<boolean> => {
-    const found = await except('NO_NODE', zk.get(path, { signal }))
-    return found && data ? Buffer.compare(found.value ?? Buffer.of(), data) === 0 : !found && !data
-  }
-  const change = { path, isRecursive: false, zxid: internalsOf(zk).lastZxidSeen(), znodes: [znode] }
+  const { written, isStillInTree } = edit.toConfirm(signal)
   try {
     const options = { timeoutMs: CHECK_MS, signal, isStillInTree, mayBeUnused: true }
-    const { instances, problems, leftOut } = await confirmChange(zk, change, options)
+    const { instances, problems, leftOut } = await confirmChange(zk, written, options)
     // Most znodes are no settings. But a member that is left out may be the only one that follows this znode.
     const unconfirmed = [...(instances.length > 0 ? problems : []), ...leftOut]
     return unconfirmed.length > 0 ? { unconfirmed } : {}
@@ -170,7 +163,7 @@ async function confirm(zk: Client, znode: Proposed): Promise<Pick<Changed, 'unco
 }
 
 /** Resolves once the change is made. */
-async function writeAndStore(zk: Client, write: Plan['write']): Promise<Omit<Changed, 'path'>> {
+async function writeAndStore(zk: Client, write: () => Promise<Awaited<Written>>): Promise<Omit<Changed, 'path'>> {
   let made: { readonly count: number | undefined } | undefined
   const work = async (): Promise<void> => {
     made = { count: (await write()) ?? undefined }
@@ -183,7 +176,12 @@ async function writeAndStore(zk: Client, write: Plan['write']): Promise<Omit<Cha
   return { count: made!.count, warning: warning ?? undefined }
 }
 
-async function check(zk: Client, znode: Proposed): Promise<Verdict> {
+async function checkOnly(zk: Client, path: string, data: Uint8Array): Promise<Verdict> {
+  const before = await acrossConnections(() => except(['NO_NODE', 'NO_AUTH'], zk.get(path)))
+  return check(zk, proposed(path, data, before?.value))
+}
+
+async function check(zk: Client, znode: ProposedZnode): Promise<Verdict> {
   const { path, data } = znode
   const signal = AbortSignal.timeout(ENSEMBLE_MS)
   try {
@@ -204,66 +202,37 @@ async function check(zk: Client, znode: Proposed): Promise<Verdict> {
 }
 
 /** ZooKeeper inherits no ACL, and an open child would show its value to every client. */
-function planCreate(change: Change): Plan {
-  const { zk, path, query, value } = change
+function planCreate({ zk, path, query, value }: Change): Plan {
   if (nameOf(path).trim() !== nameOf(path)) throw badParameter('A name cannot begin or end with white space.')
-  const write = async (): Promise<void> => {
+  const write = async (): Promise<undefined> => {
     const acl = await aclFor(zk, parentOf(path), undefined, undefined)
-    try {
-      await zk.create(path, value, { acl, parents: query.has('parents') })
-    } catch (error) {
-      if (hasCode(error, 'NO_NODE'))
-        throw new ZooKeeperError('NO_NODE', `The parent ${parentOf(path)} does not exist`, { path })
-      if (!hasCode(error, 'NODE_EXISTS') || !(await isCreated(change, value))) throw error
-    }
+    const created = await except('NO_NODE', zk.create(path, value, { acl, parents: query.has('parents') }))
+    if (created === undefined)
+      throw new ZooKeeperError('NO_NODE', `The parent ${parentOf(path)} does not exist`, { path })
   }
   return { data: value, write }
 }
 
-/** Whether an earlier attempt has created the znode. */
-async function isCreated({ zk, path, query }: Change, data: Uint8Array): Promise<boolean> {
-  const found = query.has('again') ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path, { fresh: true })) : undefined
-  return found !== undefined && Buffer.compare(found.value ?? new Uint8Array(), data) === 0
-}
-
-function planReplace(
-  { zk, path, query }: Change,
-  data: Uint8Array | null,
-  step: (view: TransactionView<Uint8Array>) => void,
-): Plan {
-  const [version, mzxid] = [wholeNumberIn(query, 'version'), query.get('mzxid')]
-  if (version === undefined || version === -1 || mzxid === null)
+function seenIn(query: URLSearchParams): Plan['seen'] {
+  const [version, mzxid] = [wholeNumberIn(query, 'version'), zxidIn(query, 'mzxid')]
+  if (version === undefined || version === -1 || mzxid === undefined)
     throw badParameter('A change must give the version and the mzxid that it replaces.')
-  const replace = async (view: TransactionView<Uint8Array>): Promise<number> => {
-    // The commit fails if the znode has changed since this read, so the stat that follows holds at the commit too.
-    const present = (await view.get(path)) ?? new Uint8Array()
-    const stat = await zk.exists(path, { fresh: true })
-    if (stat?.version === version && formatId(stat.mzxid) === mzxid) {
-      step(view)
-      return 1
-    }
-    // An earlier attempt may have gone to another server. Unless the page knows of one, another client has done it.
-    const isDone = stat === undefined ? data === null : data !== null && Buffer.compare(present, data) === 0
-    if (isDone && query.has('attempt')) return query.has('again') ? 1 : 0
-    if (stat === undefined) throw new ZooKeeperError('NO_NODE', `Another client has deleted ${path}`, { path })
-    throw overtaken(path)
-  }
-  return { data, write: () => zk.transact(replace) }
+  return { version, mzxid }
 }
 
 /** Goes back to the value at `zxid`. Without a version, the operator has seen that the znode is deleted. */
-async function planRestore(change: Change): Promise<Plan> {
-  const { zk, path, query } = change
+async function planRestore({ zk, path, query }: Change): Promise<Plan> {
   const zxid = zxidIn(query)
-  const past = zxid === undefined ? undefined : await zk.getAt(path, zxid)
+  const past = zxid === undefined ? undefined : await acrossConnections(() => zk.getAt(path, zxid))
   if (zxid === undefined || past === undefined) throw badParameter('Give a zxid at which the znode existed.')
-  const data = past.value ?? new Uint8Array()
-  if (query.has('version')) return planReplace(change, data, view => view.set(path, past.value))
-  if (await isCreated(change, data)) return { write: async () => {} }
-  if (await zk.exists(path, { fresh: true })) throw overtaken(path)
+  if (query.has('version')) return { data: past.value, seen: seenIn(query) }
   if (past.stat.ephemeralOwner !== 0n) throw badParameter('An ephemeral znode cannot be restored.')
   const options: UndoOptions = { [IF_MISSING]: true }
-  return { data, write: async () => void (await zk.restoreAt(path, zxid, options)) }
+  const write = async (): Promise<undefined> => {
+    await requireUnchanged(zk, path, undefined, NEVER_ABORTS)
+    await zk.restoreAt(path, zxid, options)
+  }
+  return { data: past.value, write }
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -17,9 +17,9 @@ import type { BusRecord } from './subscriptions.ts'
  */
 export interface BusTypes {
   /** The message of each subject. */
-  readonly subjects?: object
+  readonly subjects?: object & { readonly [Symbol.iterator]?: never }
   /** Each service as a function from its request to its answer. */
-  readonly services?: object
+  readonly services?: object & { readonly [Symbol.iterator]?: never }
 }
 
 /** The names of the subjects of a `TypedBus`. */
@@ -35,19 +35,19 @@ export type BusServiceName<Types extends BusTypes> = Types extends { readonly se
 /** The message of a subject of a `TypedBus`. */
 export type BusValue<Types extends BusTypes, Subject> = Types['subjects'][Subject & keyof Types['subjects']]
 
-/** The request of a service of a `TypedBus`. */
-export type BusRequest<Types extends BusTypes, Service> = Types['services'][Service & keyof Types['services']] extends (
-  ...given: infer Given
-) => unknown
-  ? Given[0]
-  : never
+/** The request of a service of a `TypedBus`. A service that is declared with two parameters takes none. */
+export type BusRequest<Types extends BusTypes, Service> =
+  NonNullable<Types['services'][Service & keyof Types['services']]> extends (...given: infer Given) => unknown
+    ? Given['length'] extends 0 | 1
+      ? Given[0]
+      : never
+    : never
 
 /** The answer of a service of a `TypedBus`. */
-export type BusAnswer<Types extends BusTypes, Service> = Types['services'][Service & keyof Types['services']] extends (
-  ...given: never[]
-) => infer Answer
-  ? Awaited<Answer>
-  : never
+export type BusAnswer<Types extends BusTypes, Service> =
+  NonNullable<Types['services'][Service & keyof Types['services']]> extends (...given: never[]) => infer Answer
+    ? Awaited<Answer>
+    : never
 
 /** What `publish` of a `TypedBus` takes. For a union of subjects, it must fit each of them. */
 export type BusValueToSend<Types extends BusTypes, Subject> = (

@@ -23,7 +23,7 @@ import { checkWait, sleep, type WaitOptions } from '../lease/scope.ts'
 import { markStale } from '../lease/wait-queue-view.ts'
 import { type AnyClient, textOrNothing } from '../lease/znodes.ts'
 import { electionAt, leadIn } from '../locks/lead.ts'
-import { endsByStop } from '../work/graceful-stop.ts'
+import { endsByStop, untilClosed } from '../work/graceful-stop.ts'
 import { followOption } from '../work/live-option.ts'
 import { cronTimes } from './cron-times.ts'
 import { LeadershipEnd } from './leadership-end.ts'
@@ -177,9 +177,12 @@ export class Schedule {
    * After `signal` has aborted, a running job gets time to finish, 4 s by default, and then `lease.signal` aborts. If
    * the job throws during the stop, another process makes the next attempt. The call resolves when the job has ended.
    *
-   * Rejects if the client ends before `signal` aborts, with SESSION_EXPIRED or CLOSED, and with NO_AUTH. `timeout`
-   * limits each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client runs another job at
-   * the same path. If an observable expression ends without a valid value, so does the call.
+   * It also resolves if the client or its peer is closed before `signal` aborts. A running job then gets no time to
+   * finish, and the call does not wait for it.
+   *
+   * Rejects with CLOSED if the client was already closed or its peer fails, and with SESSION_EXPIRED and NO_AUTH.
+   * `timeout` limits each wait for the leadership, as in `lead`. Rejects with BAD_ARGUMENTS while this client runs
+   * another job at the same path. If an observable expression ends without a valid value, so does the call.
    *
    * If the job returns an observable, the run lasts until that completes. A lost lease, `runTimeoutMs` and the end of
    * the client unsubscribe from it.
@@ -203,16 +206,20 @@ export class Schedule {
     const election = electionAt(joinPath(this.path, 'leader'), acl, READS_REQUESTS)
     const ended = new AbortController()
     const end = new LeadershipEnd(signal)
-    try {
+    const runJobs = async (): Promise<void> => {
       const expression = await this.#follow(signal, ended.signal)
       own.expression = expression
       while (expression !== undefined && !signal?.aborted) {
         const serve = (lease: Lease) => this.#leader.serve(lease, { job, expression, signal, end })
         await leadIn(this.#zk, election, name, serve, { signal: end.signal, timeout })
       }
+    }
+    const internals = internalsOf(this.#zk)
+    const site = { what: 'the stop of a schedule', path: this.path }
+    try {
+      await untilClosed(internals, site, signal, runJobs)
     } catch (error) {
-      const site = { what: 'the stop of a schedule', path: this.path }
-      if (!endsByStop(internalsOf(this.#zk), site, signal, error)) throw error
+      if (!endsByStop(internals, site, signal, error)) throw error
     } finally {
       end.close()
       ended.abort('ended')

@@ -2,6 +2,7 @@
  * The stop of work that ends by itself: an item of a queue, and a run of a schedule (K30).
  * - After the caller's signal has aborted, a running job gets time to finish before `lease.signal` aborts.
  * - A signal that reports a failure, such as a lost lease, gives it no time.
+ * - If the client closes gracefully before that signal aborts, the call resolves and does not wait for a job.
  */
 import { type CallbackSite, callbackLog, isInterruption } from '../../client/session/callback.ts'
 import type { ClientInternals } from '../../client/session/client-internals.ts'
@@ -50,6 +51,34 @@ export function endsByStop(
   if (!isGracefulStop(signal)) return signal?.aborted === true && hasCode(error, 'ABORTED')
   if (!isOfStopping(error)) callbackLog(internals).failed(site, error)
   return true
+}
+
+/**
+ * Settles as `work` does, but resolves once the client has closed gracefully. It waits for a running job only if
+ * `signal` has aborted, as the stop does.
+ * On a client that has already closed, `work` fails as usual, because a loop around the call would otherwise spin.
+ */
+export async function untilClosed(
+  internals: ClientInternals,
+  site: CallbackSite,
+  signal: AbortSignal | undefined,
+  work: () => Promise<void>,
+): Promise<void> {
+  const { stop, parts } = internals
+  if (stop.hasClosedGracefully) return work()
+  const closed = Promise.withResolvers<void>()
+  const afterClose = (): void => {
+    if (stop.hasClosedGracefully && !signal?.aborted) closed.resolve()
+  }
+  const forgetClose = parts.add({ afterClose })
+  try {
+    await Promise.race([work(), closed.promise])
+  } catch (error) {
+    if (!stop.hasClosedGracefully) throw error
+    if (!isOfStopping(error)) callbackLog(internals).failed(site, error)
+  } finally {
+    forgetClose()
+  }
 }
 
 /**

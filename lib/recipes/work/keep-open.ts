@@ -1,4 +1,4 @@
-/** The hook by which the stop of a client knows a function that a recipe runs. */
+/** Makes the stop of a client know a function of the application that a recipe runs. */
 import type { ClientInternals } from '../../client/session/client-internals.ts'
 import type { RecipeCall } from '../../platform/stopping/running-calls.ts'
 
@@ -7,11 +7,11 @@ import type { RecipeCall } from '../../platform/stopping/running-calls.ts'
  * @param work gets the limit of that wait, in ms
  */
 export function keepOpen<R>(
-  { stop, beforeClose }: ClientInternals,
+  { stop, parts }: ClientInternals,
   call: RecipeCall,
   work: (limitMs: number) => Promise<R>,
 ): Promise<R> {
-  const forgetClose = call.onStop && beforeClose(call.onStop)
+  const forgetClose = call.onStop && parts.add({ beforeClose: call.onStop })
   const running = stop.calls.during(call, work)
   return forgetClose === undefined ? running : running.finally(forgetClose)
 }

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { TreeSide } from '../../../lib/client/folder/tree-side.ts'
 import { SettingsDraft } from '../../../lib/client/settings/change/settings-draft.ts'
+import { ValueDraft } from '../../../lib/client/settings/change/value-change.ts'
 import { FleetConsumers } from '../../../lib/host/consumers/fleet-consumers.ts'
-import { Client, type Peer, settings, text, ZooKeeperError } from '../../../lib/index.ts'
+import { Client, op, type Peer, settings, text, ZooKeeperError } from '../../../lib/index.ts'
 import { formatId } from '../../../lib/model/ids.ts'
 import { replaceMethod } from '../../simulation/mutants/mutant.ts'
 import { vivarium } from '../../support/command-line.ts'
@@ -59,9 +60,9 @@ describe('W24: a change by an operator', function () {
 
   const losses = { 'is lost': () => {}, 'has taken effect': (write: Write) => write() }
   for (const [name, instead] of Object.entries(losses)) {
-    for (const flag of ['--check', '--wait'])
+    for (const [flag, method] of Object.entries({ '--check': 'transact', '--wait': 'set' }))
       it(`is written once by set ${flag} if its write ${name}`, async () => {
-        lose(Client.prototype, 'set', instead)
+        lose(Client.prototype, method, instead)
         expect((await run(`set ${path} {"retries":3} ${flag}`)).code).to.equal(0)
         expect(await stored()).to.deep.equal(['{"retries":3}', 1])
       })
@@ -92,6 +93,34 @@ describe('W24: a change by an operator', function () {
     lose(Client.prototype, 'transact', overtake)
     expect(await save('{"retries":4}')).to.include('CONNECTION_LOSS')
     expect(await stored()).to.deep.equal(['{"retries":9}', 4])
+  })
+
+  it('overwrites no change that another client makes during the check', async () => {
+    undo = replaceMethod(ValueDraft.prototype, 'write', write => {
+      return async function (this: ValueDraft) {
+        await zk.multi([op.delete(path), op.create(path, '{"retries":9}')])
+        return write.call(this)
+      }
+    })
+    const { code } = await run(`set ${path} {"retries":3} --check`)
+    expect([code, await save('{"retries":3}')]).to.deep.equal([4, '409 BAD_VERSION'])
+    expect(await stored()).to.deep.equal(['{"retries":9}', 0])
+  })
+
+  it('follows --version and --upsert with --check, and prints the new stat', async () => {
+    const codeOf = async (line: string) => (await run(`set ${line} --check --force`)).code
+    expect([await codeOf(`${path} {} --version 1`), await codeOf(`${path}/a/b 1`)]).to.deep.equal([4, 2])
+    expect(await codeOf(`${path}/a/b 1 --upsert --parents`)).to.equal(0)
+    const { lines } = await run(`set ${path} {"retries":2} --check --version 0 --json`)
+    expect([JSON.parse(lines[0]!).stat.version, ...(await stored())]).to.deep.equal([1, '{"retries":2}', 1])
+  })
+
+  it('names an instance that refuses a value which the page saves anyway', async () => {
+    const { version, mzxid } = (await zk.get(path)).stat
+    const parameters = { path, version: `${version}`, mzxid: formatId(mzxid), anyway: 'true' }
+    const answer = await site.change('set', parameters, '{"retries":"many"}')
+    expect([outcomeOf(answer), ...(await stored())]).to.deep.equal(['200', '{"retries":"many"}', 1])
+    expect(JSON.parse(answer.text).unconfirmed.join()).to.match(/orders at .* refuses retries/)
   })
 
   it('is repeated by sync --wait after a lost connection', async () => {

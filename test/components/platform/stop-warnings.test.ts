@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
 import { ZooKeeperError } from '../../../lib/model/errors.ts'
 import { Shutdown, systemShutdownRuntime } from '../../../lib/platform/shutdown.ts'
+import { StopParts } from '../../../lib/platform/stopping/stop-parts.ts'
 
 describe('the warnings of a stop', () => {
   const reason = new ZooKeeperError('ABORTED', 'a signal')
@@ -28,10 +29,8 @@ describe('the warnings of a stop', () => {
     it(isStuck ? 'name stuck work and onRelease' : 'are absent if all ends in time', async () => {
       const work = { timeout: 5000 }
       shutdown.enter(work)
-      shutdown.beforeStop(
-        async () => isStuck && new Promise(() => {}),
-        () => true,
-      )
+      shutdown.parts = new StopParts()
+      shutdown.parts.add({ afterWork: async () => isStuck && new Promise(() => {}) })
       shutdown.begin(reason)
       if (!isStuck) void shutdown.leave(work)
       await shutdown.ended

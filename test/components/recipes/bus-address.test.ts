@@ -32,7 +32,6 @@ describe('the address of a bus', function () {
     const placeIn = (VIVARIUM_ADDRESS: string) => {
       internalsOf(zk).started = {
         variable: name => (name === 'VIVARIUM_ADDRESS' ? VIVARIUM_ADDRESS : undefined),
-        beforeStop: () => () => {},
       }
       return placeOf(zk, {}).catch(error => error)
     }

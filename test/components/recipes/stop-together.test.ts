@@ -13,7 +13,8 @@ async function instance(ensemble: Ensemble, name: string) {
   const schedule = internals.clock.schedule.bind(internals.clock)
   const close = (): Promise<void> => shutdown.finishWork().then(() => zk.close())
   const shutdown = new Shutdown(close, undefined, { signals: new EventEmitter(), schedule, watchHttp() {} })
-  internals.started = { beforeStop: shutdown.beforeStop.bind(shutdown) }
+  internals.started = {}
+  shutdown.parts = internals.parts
   const bus = await Bus.open(zk, '/bus')
   const unsaved = new Set<unknown>()
   await bus.serve('rooms', (_key, _request, lease) => unsaved.add(lease) && name, {

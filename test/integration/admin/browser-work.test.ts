@@ -66,7 +66,7 @@ describe('queues and schedules on the admin page in a browser', function () {
     await open(site, 'queues?path=/queues/covers&status=running')
     await has('td:first-child :is(.badge, a)', ['next value', 'second'])
     await page.click('Remove')
-    await has('dialog :is(strong, pre)', ['This value stays, and runs next.', 'second'])
+    await has('dialog :is(strong, pre)', ['This value stays, and runs later.', 'second'])
     await page.shows('This ends the current run')
     expect(await page.evaluate("document.querySelector('dialog').innerText")).not.to.include('delete')
     await page.click('End the run')

@@ -100,6 +100,8 @@ describe('the controls of the admin page in a browser', function () {
     await page.fill('dialog textarea', 'many')
     await page.click('Create')
     await page.click('Create anyway')
+    await page.shows('The change is made, but not every instance has confirmed it.')
+    await page.click('Close')
     await has('.crumbs a', ['root', 'apps', 'shop', 'retries'])
     await config.close()
   })

@@ -24,7 +24,6 @@ interface Instance {
   readonly zk: Client
   readonly limiter: RateLimiter
   readonly hits: Promise<unknown>[]
-  readonly steps: (() => Promise<unknown>)[]
 }
 
 /**
@@ -39,18 +38,14 @@ async function inexactKeys(seed: number, asStarted = false): Promise<string[]> {
   const instances: Instance[] = []
   const stops: Promise<unknown>[] = []
   const join = (zk: Client) => {
-    const steps: Instance['steps'] = []
-    const beforeStop = (step: () => Promise<unknown>) => {
-      steps.push(step)
-      return () => undefined
-    }
-    if (asStarted) internalsOf(zk).started = { beforeStop }
+    if (asStarted) internalsOf(zk).started = {}
     const limiter = new RateLimiter(zk, '/limits/api', { limit: LIMIT, windowMs: 3_600_000, ...OPTIONS })
-    instances.push({ zk, limiter, hits: [], steps })
+    instances.push({ zk, limiter, hits: [] })
   }
   // A service ends its own requests before it stops. The first instance stays, so that the keys have a place.
   const stop = (at: number) => {
-    const [{ zk, hits, steps }] = instances.splice(at, 1) as [Instance]
+    const [{ zk, hits }] = instances.splice(at, 1) as [Instance]
+    const steps = asStarted ? internalsOf(zk).parts.steps(part => part.afterWork) : []
     stops.push(
       Promise.all(hits)
         .then(() => Promise.all(steps.map(step => step())))

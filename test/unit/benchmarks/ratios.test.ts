@@ -156,15 +156,17 @@ describe('a page with places for figures', () => {
     expect(filledPage(page, [report, later('vivarium')])).to.include('| 20 | **40** |')
   })
 
-  it('has the four columns of the network, and in bold a peer that is ahead of either of vivarium', () => {
-    const rates = { Redis: 90, etcd: 5, ZooKeeper: 20, 'postgres-store': 10, disks: 30 }
+  it('has the five columns of the network, and in bold a peer that is ahead of any of vivarium', () => {
+    const rates = { Redis: 90, etcd: 5, ZooKeeper: 20, 'postgres-store': 10, disks: 30, 'disks-store': 25 }
     const filled = (more: Partial<Figure>) => {
       const all = Object.entries(rates).map(([who, rate]) => figure(who as Figure['who'], [rate], more))
       return filledPage('<!-- network: set -->\n<!-- end -->', [reportOf(...all)])
     }
-    expect(filled({})).to.include('| | vivarium on disks | vivarium on PostgreSQL | ZooKeeper | etcd |\n')
-    expect(filled({})).to.include('| set of 100 bytes (/s) | 30 | 10 | **20** | 5 |\n')
-    expect(filled(LESS)).to.include('| set of 100 bytes (ms) | 30 | 10 | **20** | **5** |\n')
+    expect(filled({})).to.include(
+      '| | vivarium on disks | vivarium on disks with a store | vivarium on PostgreSQL | ZooKeeper | etcd |\n',
+    )
+    expect(filled({})).to.include('| set of 100 bytes (/s) | 30 | 25 | 10 | **20** | 5 |\n')
+    expect(filled(LESS)).to.include('| set of 100 bytes (ms) | 30 | 25 | 10 | **20** | **5** |\n')
   })
 
   it('wraps the programs of a run within 120 columns', () => {

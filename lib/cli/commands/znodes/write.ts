@@ -1,14 +1,13 @@
 /** The commands that write one znode: create, set and delete. The value is read before the session opens. */
 
 import { once } from 'node:events'
-import { requireUnchanged } from '../../../client/calls/change-check.ts'
-import { changedFields, settingIn } from '../../../client/calls/confirmation.ts'
+import { settingIn } from '../../../client/calls/confirmation.ts'
 import { acrossConnections } from '../../../client/calls/consumer-list.ts'
 import { type CreateStepOptions, op } from '../../../client/calls/transaction.ts'
 import type { Client } from '../../../client/client.ts'
 import { internalsOf } from '../../../client/session/client-internals.ts'
 import { except } from '../../../client/session/reply-error.ts'
-import { writeOnce } from '../../../client/settings/change/repeated-write.ts'
+import { ValueChange, type WholeValue } from '../../../client/settings/change/value-change.ts'
 import { editedValue } from '../../../client/settings/edited-value.ts'
 import { jsonReading } from '../../../client/settings/readings.ts'
 import { isPlainObject } from '../../../client/values/frozen.ts'
@@ -121,6 +120,7 @@ export const set = command({
     const [path, word] = operands
     if (flags.force && !flags.check) refuse('--force needs --check')
     if (flags.parents && !flags.upsert) refuse('--parents needs --upsert')
+    if (flags.upsert && flags.version !== undefined) refuse('--upsert and --version exclude each other')
     const given = await givenValue(call, word)
     const input = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
     // An unset variable, or a failed program before the pipe, must not empty the znode.
@@ -131,26 +131,23 @@ export const set = command({
     const value = await acrossConnections(() => editedValue(zk, path!, input!, signal))
     const isEmpty = value.length === 0
     const read = () => except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal }))
-    const before = flags.wait || flags.check || isEmpty ? await acrossConnections(read) : undefined
+    const before = isEmpty ? await acrossConnections(read) : undefined
     if (isEmpty && !flags['allow-empty']) refuseLoss(path!, before?.value, word === '')
     if (isEmpty && (flags.wait || flags.check) && isPlainObject(settingIn(before?.value)))
       refuse(`an empty value puts the settings of ${path} back to their defaults. If you want that, write '{}'`)
     const options = { version: flags.version, upsert: flags.upsert, parents: flags.parents, signal }
     const write = () => zk.set(path!, value, options)
-    const stat = await (flags.check
-      ? setChecked(call, zk, path!, value, options)
-      : flags.wait
-        ? writeOnce(zk, { path: path!, data: value, before: before?.stat, signal }, write)
-        : write())
-    if (stat === undefined) return 1
-    out.result({ path, stat })
-    if (!flags.wait) return 0
-    const isNext = before?.stat.version === stat.version - 1
-    // A repeated command must fail again, so the same value counts as a change of all its fields.
-    const isSame = isNext && Buffer.compare(before.value ?? Buffer.of(), value) === 0
-    const fields = changedFields(isNext && !isSame ? settingIn(before.value) : undefined, settingIn(value))
-    const change = { path: path!, isRecursive: false, zxid: stat.mzxid, znodes: [{ path: path!, fields }] }
-    return awaitInstances(call, zk, change, async () => (await zk.exists(path!, { signal }))?.mzxid === stat.mzxid)
+    if (!flags.check && !flags.wait) {
+      out.result({ path, stat: await write() })
+      return 0
+    }
+    const change = flags.check
+      ? await setChecked(call, zk, path!, value, options)
+      : await writeUnchecked(zk, { path: path!, data: value, write, signal })
+    if (!change.isWritten) return 1
+    const { written, isStillInTree } = change.toConfirm()
+    out.result({ path, stat: await change.writtenStat() })
+    return flags.wait ? awaitInstances(call, zk, written, isStillInTree) : 0
   },
 })
 
@@ -161,31 +158,35 @@ function refuseLoss(path: string, before: Uint8Array | undefined, isArgument: bo
   if (before?.length && !isArgument) refuse(`the input is empty, so ${path} stays as it is. --allow-empty stores that`)
 }
 
-/** Resolves with undefined if the check fails. */
+async function writeUnchecked(zk: Client, value: WholeValue): Promise<ValueChange> {
+  const change = new ValueChange(zk, value)
+  await change.save()
+  return change
+}
+
 async function setChecked(
   call: CheckCall & { readonly flags: FlagValues<typeof valueFlags> },
   zk: Client,
   path: string,
   data: Uint8Array,
-  options: NonNullable<Parameters<Client['set']>[2]>,
-): Promise<Stat | undefined> {
+  { version = -1, upsert, parents }: NonNullable<Parameters<Client['set']>[2]>,
+): Promise<ValueChange> {
   const { signal } = call
-  const read = () => except(options.upsert ? 'NO_NODE' : [], zk.get(path, { signal, fresh: true }))
-  const before = await acrossConnections(read)
-  const fields = changedFields(settingIn(before?.value), settingIn(data))
-  const verdict = await askInstances(call, zk, path, [{ path, data, fields }])
-  printVerdict(call, verdict)
-  if (verdict.refusals.length > 0) call.out.notes(formatAdvice(data, before?.value, call.flags.file))
-  if (!passes(call, verdict)) return undefined
-  return writeOnce(zk, { path, data, before: before?.stat, signal }, async () => {
-    await requireUnchanged(zk, path, before?.stat, signal)
-    if (options.version !== undefined && options.version !== -1) return zk.set(path, data, options)
-    if (before !== undefined) return zk.set(path, data, { version: before.stat.version, signal })
-    if (options.parents && !(await zk.exists(parentOf(path), { signal })))
+  const create = async (): Promise<Stat> => {
+    if (parents && !(await zk.exists(parentOf(path), { signal })))
       await zk.create(parentOf(path), undefined, { parents: true, ifMissing: true, signal })
     const [created] = await zk.multi([op.create(path, data)], { signal })
     return created.stat
+  }
+  const seen = version === -1 ? undefined : { version }
+  const change = new ValueChange(zk, { path, data, seen, create: upsert ? create : undefined, signal })
+  await change.save(async znode => {
+    const verdict = await askInstances(call, zk, path, [znode])
+    printVerdict(call, verdict)
+    if (verdict.refusals.length > 0) call.out.notes(formatAdvice(data, change.draft.before, call.flags.file))
+    return passes(call, verdict)
   })
+  return change
 }
 
 /** `set` stores bytes as they are, so the instances refuse a file that `sync` would convert. */
@@ -223,14 +224,10 @@ export const remove = command({
     const zk = await call.connect()
     await checkWait(call, zk, path)
     const write = async () => void (await zk.delete(path, { recursive, version, ifExists, signal, timeout }))
-    if (flags.wait) {
-      const before = await acrossConnections(() => zk.exists(path, { signal }))
-      await writeOnce(zk, { path, data: null, before, signal }, write)
-    } else await write()
+    const change = await (flags.wait ? writeUnchecked(zk, { path, data: null, write, signal }) : write())
     out.result({ path })
-    if (!flags.wait) return 0
-    const zxid = await acrossConnections(() => zk.sync('/', { signal }))
-    const change = { path, isRecursive: true, zxid, znodes: [] }
-    return awaitInstances(call, zk, change, async () => (await zk.exists(path, { signal })) === undefined)
+    if (change === undefined) return 0
+    const { written, isStillInTree } = change.toConfirm()
+    return awaitInstances(call, zk, written, isStillInTree)
   },
 })

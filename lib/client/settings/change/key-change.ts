@@ -1,70 +1,30 @@
-/**
- * The attempts of one change of keys, for `Settings` and for `vivarium settings`.
- *
- * - Each attempt reads the znodes, compares the revision, has the change checked, and writes if they are unchanged.
- * - A lost connection repeats the attempt, so a member that stops fails no change (W24).
- */
-import { hasCode, ZooKeeperError } from '../../../model/errors.ts'
-import type { Change } from '../../calls/confirmation.ts'
-import { isConnectionLoss, LOSSES_MAX } from '../../calls/consumer-list.ts'
+/** A change of keys, for `Settings` and for `vivarium settings`. */
+import { ZooKeeperError } from '../../../model/errors.ts'
 import { internalsOf } from '../../session/client-internals.ts'
 import { except } from '../../session/reply-error.ts'
 import type { Revision } from '../revision.ts'
+import { CheckedWrite, type ToConfirm } from './checked-write.ts'
 import type { Key } from './key-edits.ts'
 import type { SettingsDraft } from './settings-draft.ts'
 
 /** Makes the same changes in any draft. */
 export type Edit = (draft: SettingsDraft) => Promise<unknown>
 
-/** Edits a new draft. Resolves with its check, which resolves with whether to write it. */
-type Attempt = (draft: SettingsDraft) => Promise<() => Promise<boolean>>
-
 interface KeyChangeOptions {
   readonly keys: readonly Key[]
   readonly revision: Revision | undefined
-  /** Otherwise a write of another client during the check is BAD_VERSION. */
   readonly repeatsConflicts: boolean
 }
 
-export class KeyChange {
-  /** That of the last attempt. */
-  draft: SettingsDraft
-  isWritten = false
-  /** A write has had no answer. */
-  isInDoubt = false
+export class KeyChange extends CheckedWrite<SettingsDraft> {
   readonly #options: KeyChangeOptions
 
-  /** @param draft has read nothing yet */
   constructor(draft: SettingsDraft, options: KeyChangeOptions) {
-    this.draft = draft
+    super(draft, options.repeatsConflicts)
     this.#options = options
   }
 
-  /** Resolves when it is written, or a check has declined that. */
-  async write(attempt: Attempt): Promise<void> {
-    for (let losses = 0; ; this.draft = this.draft.anew()) {
-      const { draft } = this
-      try {
-        const check = await attempt(draft)
-        // The lost write has taken effect. It has also changed the revision.
-        if (!this.isInDoubt || draft.hasChanges) {
-          await this.#requireRevision()
-          if (!(await check())) return
-          await draft.write()
-        }
-        this.isWritten = true
-        return
-      } catch (error) {
-        const isOfWrite = draft.isSent && error instanceof ZooKeeperError
-        if (isOfWrite && error.outcome === 'unknown') this.isInDoubt = true
-        const isConflict = isOfWrite && hasCode(error, 'BAD_VERSION') && this.#options.repeatsConflicts
-        if (!isConflict && !(isConnectionLoss(error) && losses++ < LOSSES_MAX)) throw error
-      }
-    }
-  }
-
-  /** What `confirmChange` needs to know once it is written. */
-  toConfirm(edit: Edit): { readonly written: Change; readonly isStillInTree: () => Promise<boolean> } {
+  toConfirm(edit: Edit): ToConfirm {
     const { zk, path, znodes } = this.draft
     const [only] = znodes.length === 1 ? znodes : []
     // A later change of other keys has not replaced this one.
@@ -77,8 +37,8 @@ export class KeyChange {
     return { written: { path: only?.path ?? path, isRecursive: !only, zxid, znodes }, isStillInTree }
   }
 
-  /** W27. The write checks these reads again. */
-  async #requireRevision(): Promise<void> {
+  /** W27. */
+  protected async requireAsSeen(): Promise<void> {
     const { keys, revision } = this.#options
     if (revision === undefined) return
     const { draft } = this

@@ -226,7 +226,7 @@ function showRemoval(path: string, { id, revision, value, takenAt, hasLaterPut }
   if (hasLaterPut) {
     const effect = [
       h('p', {}, `This ends the current run, and aborts its lease. ${overlap}`),
-      h('p', {}, h('strong', {}, 'This value stays, and runs next.'), ' It was put after the run had begun.'),
+      h('p', {}, h('strong', {}, 'This value stays, and runs later.'), ' It was put after the run had begun.'),
       shownValue,
     ]
     const write = writeOf('End the run', 'Ending…', change, 'The run is ended. The later value stays.')

@@ -41,7 +41,7 @@ export interface ListedItem<T> {
   readonly value: T | undefined
   /**
    * The item is running, and its key was put again since that run began. That put has replaced the stored value. So
-   * `value` is the one that runs next, and `deliveries` is 0. `remove` ends only the run, and that value stays.
+   * `value` is the key's next value, and `deliveries` is 0. `remove` ends only the run, and that value stays.
    */
   readonly hasLaterPut: boolean
   readonly priority: number

@@ -21,7 +21,7 @@ import { PerPath } from '../../lease/per-path.ts'
 import { checkNames } from '../../lease/recipe-options.ts'
 import { checkWait, stateWhere, type WaitOptions } from '../../lease/scope.ts'
 import { lacksSpace, pauseAfterRefusal } from '../../refused-writes.ts'
-import { afterTimeToFinish, endsByStop, isAbortOfJob, isGracefulStop } from '../../work/graceful-stop.ts'
+import { afterTimeToFinish, endsByStop, isAbortOfJob, isGracefulStop, untilClosed } from '../../work/graceful-stop.ts'
 import { keepOpen } from '../../work/keep-open.ts'
 import { followOption } from '../../work/live-option.ts'
 import { withRunTimeout } from '../../work/run-timeout.ts'
@@ -37,7 +37,7 @@ import { type Turn, WorkerSlots } from './worker-slots.ts'
 export interface WorkOptions {
   /**
    * Stops taking items. Those in progress get time to finish, 4 s by default, and then their `lease.signal` aborts.
-   * In a service, pass `zk.signal`.
+   * In a service, pass `zk.signal`, so that a stop waits for them.
    */
   readonly signal?: AbortSignal | undefined
   /**
@@ -84,7 +84,7 @@ const CONCURRENCY_MAX = 1000
 
 const runningItems = new PerPath<RunningItems>()
 
-/** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
+/** Resolves when `signal` has aborted and no item is in progress, or when the client closes gracefully. */
 export async function workOn<T>(
   { zk, layout }: QueueContext,
   take: (options: TakeOptions) => Promise<QueueItem<T>>,
@@ -157,13 +157,13 @@ export async function workOn<T>(
       const what = 'the concurrency of a worker'
       const next = (limit: number) => slots.resize(limit)
       cleanUps.push(followOption(internals, concurrency, { what, path: layout.root, check, next, fail }))
-      await slots.ended
+      await untilClosed(internals, stopSite, signal, () => slots.ended)
     } finally {
       for (const cleanUp of cleanUps) cleanUp?.()
     }
   }
   await runningItems.use({ zk, owner: internals, path: layout.root }, () => new RunningItems(internals), work)
-  if (timedOut !== undefined && !isGracefulStop(signal)) throw timedOut
+  if (timedOut !== undefined && !isGracefulStop(signal) && !internals.stop.hasClosedGracefully) throw timedOut
 }
 
 /** Rejects with the error that ends the client, or with ABORTED. */

@@ -169,8 +169,9 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     const working = resultOf(queue.work(() => undefined))
     await bench.settle(1_000)
     await zk.close()
-    expect(await Promise.all([waiting, working])).to.deep.equal(['CLOSED', 'CLOSED'])
+    expect(await Promise.all([waiting, working])).to.deep.equal(['CLOSED', 'undefined'])
     expect(await resultOf(queue.take())).to.equal('CLOSED')
+    expect(await resultOf(queue.work(() => undefined))).to.equal('CLOSED')
 
     const expiring = new Queue(await bench.client(2, { codec: json }), '/queues/a')
     const late = resultOf(expiring.take())

@@ -272,7 +272,8 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     const ended = resultOf(schedule.run(() => undefined))
     await bench.settle()
     await zk.close()
-    expect(await ended).to.equal('CLOSED')
+    expect(await ended).to.equal('undefined')
+    expect(await resultOf(schedule.run(() => undefined))).to.equal('CLOSED')
   })
 
   it('refuses wrong arguments', async () => {

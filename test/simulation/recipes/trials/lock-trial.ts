@@ -28,7 +28,7 @@ export const lockTrial: MakeTrial = world => {
         await life.pause(random.waiting(50))
         if (random.withProbability(0.02)) await grants.seize(life, PATH, random)
         const lease = random.withProbability(0.2)
-          ? await life.call('tryAcquire', () => tryLock(lock))
+          ? await life.call('tryAcquire', () => tryLock(lock), ['OPERATION_TIMEOUT'])
           : await life.wait('acquire', limits => lock.acquire(limits))
         if (lease === undefined) continue
         const held: Held = { what: 'the lock', lease, life }

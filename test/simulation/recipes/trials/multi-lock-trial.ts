@@ -39,7 +39,7 @@ export const multiLockTrial: MakeTrial = world => {
         const { zk, name } = life
         const lock = paths.length === 1 ? new Lock(zk, paths[0]!, { name }) : new MultiLock(zk, paths, { name })
         const lease = random.withProbability(0.2)
-          ? await life.call('tryAcquire', () => lock.tryAcquire())
+          ? await life.call('tryAcquire', () => lock.tryAcquire(), ['OPERATION_TIMEOUT'])
           : await life.wait('acquire', limits => lock.acquire(limits))
         if (lease === undefined) continue
         const held: Held = { what: 'some locks', lease, life }

@@ -25,6 +25,8 @@ export const queueKeysTrial: MakeTrial = world => {
   const { chain, grants, random } = world
   const items = new KeyedItems(chain, PATH, DELIVERIES_MAX)
   const handlers = new Set<{ readonly life: Life }>()
+  /** Their last puts may arrive after the queue has been empty, so the workers stay for them. */
+  const producers = new Set<Life>()
 
   /** Resolves with the result, or else with the outcome of the error. A restore makes that `unknown`. */
   const attempt = async <R>(life: Life, what: string, call: (timeout: number) => Promise<R>) => {
@@ -100,6 +102,7 @@ export const queueKeysTrial: MakeTrial = world => {
   }
 
   const produce = async (life: Life, queue: Queue<string>): Promise<void> => {
+    producers.add(life)
     while (life.goesOn) {
       await Promise.all(Array.from({ length: random.pick([1, 1, 4]) }, () => put(life, queue)))
       if (random.withProbability(0.25))
@@ -107,6 +110,7 @@ export const queueKeysTrial: MakeTrial = world => {
       else if (random.withProbability(0.3)) await remove(life, queue)
       await life.pause(random.waiting(random.pick([10, 300])))
     }
+    producers.delete(life)
     while (life.lives && items.left > 0) {
       if (items.isPaused) await attempt(life, 'resume', timeout => queue.resume({ timeout }))
       await life.pause(100)
@@ -142,7 +146,8 @@ export const queueKeysTrial: MakeTrial = world => {
   }
 
   const consume = async (life: Life, queue: Queue<string>): Promise<void> => {
-    const isOver = (): boolean => !life.lives || (!life.goesOn && items.left === 0)
+    const isDone = (): boolean => items.left === 0 && ![...producers].some(({ lives }) => lives)
+    const isOver = (): boolean => !life.lives || (!life.goesOn && isDone())
     while (!isOver()) {
       const concurrency = new BehaviorSubject(2)
       const running = new Set<QueueItem<string>>()

@@ -19,7 +19,7 @@ export const readWriteLockTrial: MakeTrial = world => {
         const writes = random.withProbability(0.4)
         const side = writes ? write : read
         const lease = random.withProbability(0.2)
-          ? await life.call('tryAcquire', () => side.tryAcquire())
+          ? await life.call('tryAcquire', () => side.tryAcquire(), ['OPERATION_TIMEOUT'])
           : await life.wait('acquire', limits => side.acquire(limits))
         if (lease === undefined) continue
         const held: Held = { what: 'the catalogue', lease, life }

@@ -27,7 +27,7 @@ export const semaphoreTrial: MakeTrial = world => {
         if (random.withProbability(0.02)) await grants.seize(life, random.pick([LINE, PERMITS]), random)
         const permits = random.pick([1, 1, 2])
         const lease = random.withProbability(0.2)
-          ? await life.call('tryAcquire', () => semaphore.tryAcquire({ permits }))
+          ? await life.call('tryAcquire', () => semaphore.tryAcquire({ permits }), ['OPERATION_TIMEOUT'])
           : await life.wait('acquire', limits => semaphore.acquire({ ...limits, permits }))
         if (lease === undefined) continue
         const held: Held = { what: 'a permit', lease, life }

@@ -43,6 +43,18 @@ describe('the position of a client', () => {
 })
 
 describe('a wait for a position', () => {
+  it('is followed by 15 further polls, so that later messages need not wait', async () => {
+    const { positions, polls, wait } = open('beside a peer')
+    wait(zxid(5, 2))
+    for (const [index, report] of polls.entries()) {
+      report({ zxid: zxid(5, 2 + index), hasLeader: true })
+      await settled()
+      expect(positions.check(zxid(5, 2 + index))).to.equal('reached')
+      expect(polls.length).to.be.at.most(16)
+    }
+    expect(polls).to.have.length(16)
+  })
+
   it('C33: is not ended by a report of a replica that has been replaced', async () => {
     const { session, positions, polls, wait, replace } = open('beside a peer')
     wait(zxid(5, 2))()

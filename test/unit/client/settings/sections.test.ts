@@ -43,6 +43,13 @@ const arkStorage = type({ '+': 'reject', kind: "'s3'", bucket: 'string' }).or({
 const toMs = (seconds: number) => seconds * 1000
 const withUrl = <T extends { port: number }>(all: T) => ({ ...all, url: `host:${all.port}` })
 const zodDb = z.object({ host: z.string().default('localhost'), port: z.number().default(5432) })
+const looseTls = { zod: zodTls.partial(), valibot: v.partial(valibotTls), arktype: arkTls.partial() }
+const toHttps = <T extends { tls: unknown }>(all: T) => ({ https: all.tls })
+const renaming = (given: Partial<typeof tls>): Schemas => ({
+  zod: z.object({ tls: looseTls.zod.default(given) }).transform(toHttps),
+  valibot: v.pipe(v.object({ tls: v.optional(looseTls.valibot, given) }), v.transform(toHttps)),
+  arktype: type({ tls: looseTls.arktype.default(() => given) }).pipe(toHttps),
+})
 const toDsn = ({ host, port }: z.output<typeof zodDb>) => `${host}:${port}`
 
 const cases: Record<string, Case> = {
@@ -188,6 +195,20 @@ const cases: Record<string, Case> = {
     given: { tls: { port: 443 } },
     drops: ['ssl.verify'],
   },
+  'another key of a renamed section': {
+    schemas: renaming(tls),
+    given: { tls: { verify: false } },
+    drops: ['https.port'],
+  },
+  'a key of a renamed section that falls back on the given one': {
+    schemas: {
+      zod: z
+        .object({ tls: z.object({ port: z.number(), admin: z.number().optional() }).default({ port: 443, admin: 9 }) })
+        .transform(({ tls: { port, admin = port } }) => ({ admin: { port: admin }, https: { port } })),
+    },
+    given: { tls: { port: 443 } },
+    drops: ['admin.port'],
+  },
   'a section that becomes one value': {
     schemas: { zod: z.object({ db: zodDb.prefault({ host: 'db' }).transform(toDsn) }) },
     given: { db: { port: 1 } },
@@ -216,6 +237,20 @@ const cases: Record<string, Case> = {
     schemas: { zod: z.object({ db: zodDb.prefault({}).transform(toDsn) }) },
     given: { db: { port: 1 } },
     value: { db: 'localhost:1' },
+  },
+  'the only default of a renamed section': {
+    schemas: renaming({ verify: true }),
+    given: { tls: { verify: false } },
+    value: { https: { verify: false } },
+  },
+  'a value that follows from a key of a renamed section': {
+    schemas: {
+      zod: z
+        .object({ tls: zodTls.default({ port: 443 }), db: zodDb.prefault({ port: 1 }) })
+        .transform(all => ({ db: all.db, https: withUrl(all.tls) })),
+    },
+    given: { tls: { port: 1 } },
+    value: { db: { host: 'localhost', port: 1 }, https: { port: 1, url: 'host:1' } },
   },
   'all keys of a section': {
     schemas: { zod: z.object({ tls: zodTls.default(tls) }).transform(all => ({ ...all, url: withUrl(all.tls).url })) },

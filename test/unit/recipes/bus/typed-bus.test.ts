@@ -43,6 +43,13 @@ async function wrongCalls(bus: TypedBus<Shop>, zk: Started): Promise<void> {
   await bus.request('log' as 'log' | 'orders', 'ada', 3)
   await bus.publish('user:1' as 'user:1' | 'user:2', { unread: 3 })
   await (await Bus.open<{ subjects: { either: boolean | string } }>(zk, '/bus')).publish('either', true)
+  const other = await Bus.open<{ services: { maybe?(n: number): number; two(key: string, n: number): void } }>(
+    zk,
+    '/bus',
+  )
+  await other.request('maybe', 'ada', 3)
+  // @ts-expect-error a service is declared without its key
+  await other.request('two', 'ada', 'text')
   const annotated: TypedBus<Shop> = await Bus.open(zk, '/bus')
   void annotated
 }
@@ -68,6 +75,8 @@ async function oneType<T>(zk: Client<T>, started: Started, value: T): Promise<un
   const object: Bus<object> = await Bus.open<object>(started, '/bus')
   const withServices = await Bus.open<{ id: number; services: string[] }>(started, '/bus')
   await withServices.publish('any', { id: 1, services: [] })
+  await (await Bus.open<{ services: string[] }>(started, '/bus')).publish('any', { services: [] })
+  await (await Bus.open<{ subjects: string[] }>(started, '/bus')).publish('any', { subjects: [] })
   // biome-ignore lint/suspicious/noExplicitAny: a program may write this
   await (await Bus.open<any>(started, '/bus')).publish('any', 1)
   return [text, annotated, record, object]

@@ -265,7 +265,7 @@ describe('the controls of a queue', () => {
     stop.abort()
     await ensemble.run(ends[0]!)
     await zk.close()
-    expect([await ensemble.run(ends[1]!), concurrency.observed]).to.deep.equal(['CLOSED', false])
+    expect([await ensemble.run(ends[1]!), concurrency.observed]).to.deep.equal(['undefined', false])
   })
 
   it('K23: rejects if the observable ends without a valid value', async () => {

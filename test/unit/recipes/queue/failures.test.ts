@@ -52,7 +52,8 @@ describe('K18: the failures of a queue', () => {
       const handle: Handle = ({ value }) =>
         value === 'fatal' ? pause(30).then(crash) : pause(value === 'long' ? 62_000 : 100)
       const ends = paths.map(path => work(handle, { concurrency: 4, timeout }, new Queue(client, path, options)))
-      if (!(await ensemble.run(Promise.all(ends), 200_000)).includes('CLOSED')) return crashes
+      // A worker resolves if its client closes, and otherwise ends by its timeout.
+      if (!(await ensemble.run(Promise.all(ends), 200_000)).includes('undefined')) return crashes
     }
   }
 

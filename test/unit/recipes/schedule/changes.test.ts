@@ -139,6 +139,7 @@ describe('a change of the expression of a schedule', () => {
     ensemble.clock.schedule(1000, () => stop.abort())
     await ensemble.run(run(NEVER, stop.signal))
     ensemble.clock.schedule(1000, () => void zk.close())
+    await ensemble.run(run(NEVER))
     await refused(ensemble.run(run(NEVER)), 'CLOSED')
   })
 

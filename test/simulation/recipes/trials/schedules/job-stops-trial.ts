@@ -157,6 +157,8 @@ export const jobStopsTrial: MakeTrial = world => {
       }
       const stops = [work, run].map(each => stopAgainAndAgain(life, each))
       await Promise.all([operate(life, queue), closeSometime(life), ...stops])
+      // Until it is closed, an expired client keeps a timer to report the function that hangs.
+      if (internalsOf(life.zk).session === undefined) await life.zk.close()
     },
   }
 }
