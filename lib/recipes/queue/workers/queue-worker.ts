@@ -159,6 +159,8 @@ export async function workOn<T>(
       cleanUps.push(followOption(internals, concurrency, { what, path: layout.root, check, next, fail }))
       await untilClosed(internals, stopSite, signal, () => slots.ended)
     } finally {
+      // After a close, a slot may still run its item. Nothing else would end it when the signal is no longer heard.
+      slots.stop()
       for (const cleanUp of cleanUps) cleanUp?.()
     }
   }

@@ -139,6 +139,24 @@ describe('K30: a recipe whose signal has not aborted', () => {
     expect([await ensemble.run(ended), failures]).to.deep.equal(['undefined', []])
   })
 
+  it('work takes no further item after the close, if its signal aborts later and its job then returns', async () => {
+    const [zk, own, job] = [await open(), new AbortController(), Promise.withResolvers<void>()]
+    const queue = new Queue(zk, '/q')
+    await queue.put(1)
+    const take = queue.take.bind(queue)
+    let takes = 0
+    // A loop of takes that fail at once would never let this test end.
+    queue.take = options => (++takes > 5 ? hang() : take(options))
+    const ended = resultOf(queue.work(() => job.promise, { signal: own.signal }))
+    await ensemble.advance(100)
+    await zk.close()
+    expect(await ensemble.run(ended)).to.equal('undefined')
+    own.abort()
+    job.resolve()
+    await ensemble.advance(100)
+    expect([takes, failures]).to.deep.equal([1, []])
+  })
+
   it('run and run$ of a lock still fail', async () => {
     const zk = await open()
     const running = new Lock(zk, '/a').run(lease => obey({ lease }))
