@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { checkChange } from '../../../../lib/client/calls/change-check.ts'
 import { confirmChange } from '../../../../lib/client/calls/confirmation.ts'
 import { listWithKeys } from '../../../../lib/client/calls/consumer-list.ts'
+import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
 import { loadSettings } from '../../../../lib/client/settings/settings.ts'
 import { QuestionRound } from '../../../../lib/host/consumers/question-round.ts'
 import { type Client, json, settings } from '../../../../lib/index.ts'
@@ -123,6 +124,19 @@ describe('W18: the check of a candidate', () => {
     const { problems, warnings } = await settled(confirmChange(zk, change, options))
     expect(problems).to.deep.equal([])
     expect(warnings.join()).to.match(/^at member 2, .* of \/config get no changes/)
+  })
+
+  it('does not wait for a delayed report after a single plain write', async () => {
+    await operator.create('/config/a', json.encode(1), { parents: true })
+    const config = await settings(service, '/config', { defaults: { a: 1 } })
+    const { clock } = internalsOf(service)
+    for (const a of [2, 4]) {
+      await ensemble.advance(1000)
+      await operator.set('/config/a', json.encode(a))
+      const began = clock.now()
+      await ensemble.run(config.change({ a: a + 1 }))
+      expect(clock.now() - began).to.be.below(100)
+    }
   })
 
   it('names a client of release 0.5, and does not ask it', async () => {
