@@ -145,7 +145,9 @@ function tryMovedValues(schema: Schema, given: readonly Path[], former: unknown,
     if (!isMoved(key)) return [key, partAt(former, key)]
     const value = valueAt(now.input, key)
     const places = byName.get(key.at(-1))?.filter(([path]) => isSameValue(partAt(now.output, path), value)) ?? []
-    return [key, (places.find(leaf => !isKept(leaf)) ?? places[0])?.[1]]
+    const [first = places[0], ...others] = places.filter(leaf => !isKept(leaf))
+    // If the old values differ, one is that of a dropped key which falls back on the given one. Either may be that.
+    return [key, others.every(([, other]) => isSameValue(other, first?.[1])) ? first?.[1] : undefined]
   })
   const { value: output } = tryInput(schema, withValues(now.input, old))
   // The value of another key of that name, which only falls back on the given one, would also change the real place.

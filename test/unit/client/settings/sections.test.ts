@@ -366,6 +366,17 @@ describe('one key of settings', () => {
         }
       })
 
+  it('W25: drops no key of a renamed section that would take the new value of the given one', async () => {
+    for (const retries of [0, 3]) {
+      const calls = z.object({ retries: z.number(), ofUploads: z.number().optional() })
+      const schema = z
+        .object({ calls: calls.default({ retries, ofUploads: 9 }) })
+        .transform(({ calls: { retries, ofUploads = retries } }) => ({ up: { retries: ofUploads }, down: { retries } }))
+      await using config = await open(schema)
+      expect(keysIn(await refused(config.change({ calls: { retries: 1 } }), 'INVALID_DATA'))).to.include('up.retries')
+    }
+  })
+
   it('W25: drops no key of a fallback for a section', async () => {
     for (const schema of [z.object({ tls: zodTls.catch(tls) }), v.object({ tls: v.fallback(valibotTls, tls) })]) {
       await using config = await open(schema)
