@@ -107,6 +107,27 @@ describe('W24: a change by an operator', function () {
     expect(await stored()).to.deep.equal(['{"retries":9}', 0])
   })
 
+  it('is refused by the page if the znode was created anew, with the version that the operator has seen', async () => {
+    const { version, mzxid } = (await zk.get(path)).stat
+    await zk.multi([op.delete(path), op.create(path, '{"retries":9}')])
+    const answer = await site.change('set', { path, version: `${version}`, mzxid: formatId(mzxid) }, '{"retries":3}')
+    expect([outcomeOf(answer), ...(await stored())]).to.deep.equal(['409 BAD_VERSION', '{"retries":9}', version])
+  })
+
+  it('is written once if the page sends it again', async () => {
+    const { version, mzxid } = (await zk.get(path)).stat
+    const seen = { path, version: `${version}`, mzxid: formatId(mzxid) }
+    const outcomes: string[] = []
+    for (const parameters of [seen, { ...seen, again: 'true' }, seen])
+      outcomes.push(outcomeOf(await site.change('set', parameters, '{"retries":3}')))
+    expect([...outcomes, ...(await stored())]).to.deep.equal(['200', '200', '409 BAD_VERSION', '{"retries":3}', 1])
+  })
+
+  it('fails again if set --wait repeats a key that no instance uses', async () => {
+    const codeOf = async () => (await run(`set ${path} {"retries":2,"retrys":3} --wait`)).code
+    expect([await codeOf(), await codeOf()]).to.deep.equal([1, 1])
+  })
+
   it('follows --version and --upsert with --check, and prints the new stat', async () => {
     const codeOf = async (line: string) => (await run(`set ${line} --check --force`)).code
     expect([await codeOf(`${path} {} --version 1`), await codeOf(`${path}/a/b 1`)]).to.deep.equal([4, 2])

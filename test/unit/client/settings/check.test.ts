@@ -4,6 +4,7 @@ import { checkChange } from '../../../../lib/client/calls/change-check.ts'
 import { confirmChange } from '../../../../lib/client/calls/confirmation.ts'
 import { listWithKeys } from '../../../../lib/client/calls/consumer-list.ts'
 import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
+import { Session } from '../../../../lib/client/session/session.ts'
 import { loadSettings } from '../../../../lib/client/settings/settings.ts'
 import { QuestionRound } from '../../../../lib/host/consumers/question-round.ts'
 import { type Client, json, settings } from '../../../../lib/index.ts'
@@ -12,6 +13,7 @@ import { CONSUMER_REPORT_PATHS } from '../../../../lib/model/messages/peer-paths
 import { Permission } from '../../../../lib/model/tree/acl.ts'
 import { NEVER_ABORTS } from '../../../../lib/platform/waits.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 
 describe('W18: the check of a candidate', () => {
   const ADA = { scheme: 'digest', id: 'ada:x' }
@@ -137,6 +139,28 @@ describe('W18: the check of a candidate', () => {
       await ensemble.run(config.change({ a: a + 1 }))
       expect(clock.now() - began).to.be.below(100)
     }
+  })
+
+  it('gets one report for many plain writes that follow each other', async () => {
+    await operator.create('/config/a', json.encode(0), { parents: true })
+    await settings(service, '/config', { defaults: { a: 0 } })
+    await ensemble.advance(1000)
+    let reports = 0
+    const undo = replaceMethod(Session.prototype, 'sendInternal', send => {
+      return function (this: Session, request, answered, failed) {
+        if (request.kind === 'getData' && request.path.startsWith(CONSUMER_REPORT_PATHS)) reports++
+        send.call(this, request, answered, failed)
+      }
+    })
+    try {
+      for (let a = 1; a <= 20; a++) {
+        await operator.set('/config/a', json.encode(a))
+        await ensemble.advance(10)
+      }
+    } finally {
+      undo()
+    }
+    expect(reports).to.be.within(1, 5)
   })
 
   it('names a client of release 0.5, and does not ask it', async () => {

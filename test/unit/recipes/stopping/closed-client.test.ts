@@ -120,6 +120,16 @@ describe('K30: a recipe whose signal has not aborted', () => {
         expect(await ensemble.run(ended)).to.equal('SESSION_EXPIRED')
       })
 
+      it('waits for its job beyond the close, once its signal has aborted', async () => {
+        const [zk, own, job] = [await open(), new AbortController(), Promise.withResolvers<void>()]
+        const { ended } = await begin(zk, () => job.promise, { signal: own.signal })
+        own.abort()
+        await ensemble.run(zk.close())
+        expect(await Promise.race([ended, ensemble.advance(100).then(() => 'waits')])).to.equal('waits')
+        job.resolve()
+        expect(await ensemble.run(ended)).to.equal('undefined')
+      })
+
       it('leaves no part in a client that stays open', async () => {
         const [zk, own] = [await open(), new AbortController()]
         const before = [...internalsOf(zk).parts]
@@ -155,6 +165,17 @@ describe('K30: a recipe whose signal has not aborted', () => {
     job.resolve()
     await ensemble.advance(100)
     expect([takes, failures]).to.deep.equal([1, []])
+  })
+
+  it('work logs an error that the close does not explain', async () => {
+    const zk = await open()
+    const queue = new Queue(zk, '/q')
+    const take = queue.take.bind(queue)
+    queue.take = options => take(options).catch(() => Promise.reject(new TypeError('a bug of a subclass')))
+    const ended = resultOf(queue.work(() => undefined))
+    await ensemble.advance(100)
+    await zk.close()
+    expect([await ensemble.run(ended), failures]).to.deep.equal(['undefined', ['the stop of a worker failed']])
   })
 
   it('run and run$ of a lock still fail', async () => {

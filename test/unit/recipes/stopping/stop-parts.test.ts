@@ -4,8 +4,10 @@ import { expect } from 'chai'
 import { internalsOf } from '../../../../lib/client/session/client-internals.ts'
 import type { Client } from '../../../../lib/index.ts'
 import { aborted } from '../../../../lib/platform/waits.ts'
+import { Mesh } from '../../../../lib/recipes/bus/mesh.ts'
 import { Bus, lead } from '../../../../lib/recipes/index.ts'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.ts'
+import { replaceMethod } from '../../../simulation/mutants/mutant.ts'
 import { startIn } from '../../start/virtual-start.ts'
 
 describe('the parts of a stop', () => {
@@ -55,6 +57,25 @@ describe('the parts of a stop', () => {
 
   it('take only the steps around the end of the session with any other client', async () => {
     expect(await stepsOf(await ensemble.client(1))).to.deep.equal(['work', 'beforeClose', 'session', 'afterClose'])
+  })
+
+  it("leave its keys with the only instance of a service until the application's work has ended", async () => {
+    const zk = await startIn(ensemble)
+    const service = await (await Bus.open(zk, '/bus')).serve('rooms', () => undefined)
+    await ensemble.advance(2000)
+    const { signal } = service.leaseOf('a')!
+    const aborts: boolean[] = []
+    await stopWith(zk, () => aborts.push(signal.aborted))
+    expect([...aborts, signal.aborted]).to.deep.equal([false, true])
+  })
+
+  it("keep the session open while a bus sends the last messages of the application's work", async () => {
+    const [zk, steps] = [await startIn(ensemble), [] as string[]]
+    await Bus.open(zk, '/bus')
+    internalsOf(zk).parts.add({ beforeClose: () => steps.push('close') })
+    const undo = replaceMethod(Mesh.prototype, 'flush', () => () => sleep(500).then(() => steps.push('sent')))
+    await stopWith(zk, () => steps.push('work')).finally(undo)
+    expect(steps.slice(0, 3)).to.deep.equal(['work', 'sent', 'close'])
   })
 
   it("move the keys of a service to another instance while the application's work still runs", async () => {
