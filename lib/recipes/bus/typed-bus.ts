@@ -38,9 +38,9 @@ export type BusValue<Types extends BusTypes, Subject> = Types['subjects'][Subjec
 /** The request of a service of a `TypedBus`. A service that is declared with two parameters takes none. */
 export type BusRequest<Types extends BusTypes, Service> =
   NonNullable<Types['services'][Service & keyof Types['services']]> extends (...given: infer Given) => unknown
-    ? Given['length'] extends 0 | 1
-      ? Given[0]
-      : never
+    ? Given extends [unknown, unknown, ...unknown[]]
+      ? never
+      : Given[0]
     : never
 
 /** The answer of a service of a `TypedBus`. */

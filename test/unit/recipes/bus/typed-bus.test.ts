@@ -48,6 +48,7 @@ async function wrongCalls(bus: TypedBus<Shop>, zk: Started): Promise<void> {
     '/bus',
   )
   await other.request('maybe', 'ada', 3)
+  await (await Bus.open<{ services: { loose(...all: unknown[]): unknown } }>(zk, '/bus')).request('loose', 'ada', 3)
   // @ts-expect-error a service is declared without its key
   await other.request('two', 'ada', 'text')
   const annotated: TypedBus<Shop> = await Bus.open(zk, '/bus')
