@@ -25,3 +25,4 @@ add(Uint8Array.prototype, {
 })
 add(Error, { isError: types.isNativeError })
 add(RegExp, { escape: text => text.replace(/[^\w\u0080-\uffff]/g, sign => `\\x${Buffer.from(sign).toString('hex')}`) })
+add(Promise, { try: (work, ...given) => new Promise(resolve => resolve(work(...given))) })
