@@ -57,6 +57,8 @@ describe('the span of a call', () => {
     }
     for (const call of Object.values(calls)) await call()
     expect(seen.calls.map(({ operation }) => operation)).to.deep.equal(Object.keys(calls))
+    // A follower may answer a call before the leader has ended its span of it.
+    await ensemble.advance(100)
     expect(seen.open).to.equal(0)
     const others = Object.getOwnPropertyNames(Client.prototype).filter(name => !(name in calls || name.endsWith('$')))
     expect(others).to.have.members(['at', 'withCodec', 'chroot', 'session', 'signal', 'position', 'close'])

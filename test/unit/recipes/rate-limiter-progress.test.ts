@@ -112,7 +112,7 @@ describe('RateLimiter below its limit', function () {
     const [limiter] = await fleetOf(ensemble, 1, { limit: 1, windowMs: HOUR_MS, timeout: 300 })
     await limiter!.take('first', { timeout: 5000 })
     const began = ensemble.clock.now()
-    expect(await refusedOf(limiter!, 2000)).to.equal(0)
+    expect(await refusedOf(limiter!, 3000)).to.equal(0)
     expect(ensemble.clock.now() - began).to.be.above(300)
   })
 

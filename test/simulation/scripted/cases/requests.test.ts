@@ -87,8 +87,8 @@ describe('requests', () => {
       const script = Script.begin(3)
       const sessionClient = new SessionClient(script, 1)
       script.answered(sessionClient.create('/n', PERSISTENT))
-      // Nothing is committed for a while, so reads queue behind writes.
-      const held = [1, 2].map(id => script.holdLink(id, 3, ['ack']))
+      // Nothing is committed for a while, so reads queue behind writes. A follower that has a proposal may commit it.
+      const held = [1, 2].map(id => script.holdLink(3, id, ['proposal']))
       const order: number[] = []
       const calls: Call[] = []
       for (let n = 1; n <= 6; n++) {

@@ -109,6 +109,8 @@ export const endedProcesses: Story[] = [
       const script = await openClient(channel, {}, fleet.random)
       await script.create('/held', Uint8Array.of(1), { ephemeral: true })
       const { tree } = fleet.leader.machine.host!.core.replica
+      // A follower answers a write before the leader has applied it.
+      await fleet.until(ROW, () => !tree.get('/held') && 'the leader lacks its znode', FREE_MS)
       service.kill()
       await fleet.never(ROW, () => !tree.get('/held') && 'its session ends before its timeout', KEPT_MS)
       await fleet.until(ROW, () => tree.get('/held') && 'its session does not end', KEPT_MS)

@@ -38,7 +38,7 @@ export const journal: Story[] = [
       const { store } = fleet
       store.maxBytes = SMALL_BYTES
       await fleet.begin(2)
-      for (let crashes = 0; crashes < 5; crashes++) {
+      for (let crashes = 0; crashes < 5 || (store.tornFrames < 3 && crashes < 20); crashes++) {
         // A frame takes longer than the look at the index after it.
         fleet.failStore(({ kind, name }) =>
           kind === 'write' && name.startsWith('backup-') ? { effectMs: 10, answerMs: 11 } : undefined,
